@@ -40,7 +40,7 @@ impl Change {
             Self::Add((_, pointers)) => pointers.iter().map(|(pointer, _)| slot_of(pointer.token)).collect(),
             Self::Remove(pointers) => pointers.iter().map(|pointer| slot_of(pointer.token)).collect(),
             Self::Advance(progress) => progress.iter().map(|(slot, _)| *slot).collect(),
-            Self::Forget(places) => places.iter().map(|place| place.id.slot()).collect(),
+            Self::Forget(records) => records.iter().map(|record| record.id.slot()).collect(),
         }
     }
 }
@@ -78,8 +78,8 @@ pub fn decide(view: &dyn View, context: Context, change: &Change) -> Read<Effect
                 writes.push(POINTER_PROGRESS.put(slot, progress)?);
             }
         }
-        Change::Forget(places) => {
-            writes.extend(places.iter().map(|place| SLOT_ROWS.delete(PURGED_POINTERS.key(&purged_key(*place)))));
+        Change::Forget(records) => {
+            writes.extend(records.iter().map(|record| SLOT_ROWS.delete(PURGED_POINTERS.key(&purged_key(*record)))));
         }
     }
     done(writes)

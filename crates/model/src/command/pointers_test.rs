@@ -227,6 +227,6 @@ fn a_recovery_starts_a_generation_and_a_restore_drops_all() {
     assert!(world.state().has_pointers_to_remove(&[], slots(), 2).expect("reads"));
 
     let dropped = Vec::from_iter(dropped_by_restore(GroupId::Records(0)));
-    let own = [POINTERS.tag, POINTER_PROGRESS.tag, PURGED_POINTERS.tag];
-    assert!(own.iter().all(|tag| dropped.contains(tag)));
+    let pointer_tags = [POINTERS.tag, POINTER_PROGRESS.tag, PURGED_POINTERS.tag];
+    assert!(pointer_tags.iter().all(|tag| dropped.contains(tag)));
 }

@@ -42,8 +42,8 @@ pub fn decide(view: &dyn View, context: Context, command: &Publish) -> Read<Effe
     }
     match judge(&command.roots, usize::from(command.voters)) {
         Verdict::Root(root) => {
-            let own = own_root(view, &shards, size)?;
-            if own != Some(root) {
+            let local = local_root(view, &shards, size)?;
+            if local != Some(root) {
                 let text = format!(
                     "this replica of {} has another audit log than the majority at {size} leaves",
                     context.group
@@ -57,7 +57,7 @@ pub fn decide(view: &dyn View, context: Context, command: &Publish) -> Read<Effe
         Verdict::Split => published.split_at = published.split_at.or(Some(size)),
         // Cosignatures can be added to an existing checkpoint.
         Verdict::Unknown => {
-            if let Some((note, root)) = command.note.as_ref().zip(own_root(view, &shards, size)?) {
+            if let Some((note, root)) = command.note.as_ref().zip(local_root(view, &shards, size)?) {
                 cosign(&mut published, &shards, size, root, note);
             }
         }
@@ -74,7 +74,7 @@ pub fn decide(view: &dyn View, context: Context, command: &Publish) -> Read<Effe
 }
 
 /// The root that this replica has at a size; None where its log is shorter.
-fn own_root(view: &dyn View, shards: &Shards, size: u64) -> Read<Option<Hash>> {
+fn local_root(view: &dyn View, shards: &Shards, size: u64) -> Read<Option<Hash>> {
     if size > shards.size() {
         return Ok(None);
     }
@@ -162,7 +162,7 @@ mod tests {
     }
 
     fn root_of(world: &World, size: u64) -> Hash {
-        own_root(world, &world.shards().expect("reads"), size).expect("reads").expect("has it")
+        local_root(world, &world.shards().expect("reads"), size).expect("reads").expect("has it")
     }
 
     fn sizes(world: &World) -> (Option<u64>, Option<u64>, Option<u64>) {
@@ -197,18 +197,18 @@ mod tests {
         assert!(stops.is_err_and(|error| error.0.contains("another audit log")));
         assert!(world.try_apply(&system(publish(4, &[other, other], None))).is_err());
         // The one replica of three that differs stops itself, and the others continue.
-        let own = root_of(&world, 3);
-        world.apply(&system(publish(3, &[own, own, other], Some(note(3, own, false)))));
+        let true_root = root_of(&world, 3);
+        world.apply(&system(publish(3, &[true_root, true_root, other], Some(note(3, true_root, false)))));
         assert_eq!(sizes(&world), (Some(3), None, None));
     }
 
     #[test]
     fn without_a_majority_on_one_root_nothing_is_appended_any_more() {
         let mut world = world(3);
-        let own = root_of(&world, 3);
-        world.apply(&system(publish(3, &[own, [8; 32]], None)));
+        let true_root = root_of(&world, 3);
+        world.apply(&system(publish(3, &[true_root, [8; 32]], None)));
         assert_eq!(sizes(&world), (None, None, None), "one voter has not answered, so there is no verdict yet");
-        world.apply(&system(publish(3, &[own, [8; 32], [9; 32]], None)));
+        world.apply(&system(publish(3, &[true_root, [8; 32], [9; 32]], None)));
         assert_eq!(sizes(&world), (None, None, Some(3)));
         let refused = world.apply(&system(Command::AppendEvents(AppendEvents { events: vec![event()] })));
         assert!(matches!(refused, Outcome::Refused(refusal) if refusal.code == RefusalCode::AuditSplit));

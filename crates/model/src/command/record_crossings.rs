@@ -70,14 +70,14 @@ fn refusal(view: &dyn View, envelope: &Envelope, drafts: &[Draft]) -> Read<Optio
         return Ok(Some(Refusal::new(RefusalCode::Invalid, text)));
     }
     let agency = envelope.caller.as_ref().map(|caller| &caller.agency);
-    for (place, draft) in (0..).zip(drafts) {
+    for (index, draft) in (0..).zip(drafts) {
         let is_crossing = draft.kind == RecordKind::Crossing
-            && draft.id == RecordId::of_request_at(envelope.request, place)
+            && draft.id == RecordId::of_request_at(envelope.request, index)
             && (draft.level, draft.labels.is_empty()) == (AccessLevel::One, true);
         if !is_crossing {
             return Ok(Some(Refusal::new(
                 RefusalCode::Invalid,
-                format!("record {place} is no crossing of this request"),
+                format!("record {index} is no crossing of this request"),
             )));
         }
         if agency != Some(&draft.owner) {
@@ -105,8 +105,8 @@ mod tests {
     }
 
     fn command(envelope: &Envelope, contents: &[&str]) -> Command {
-        let draft = |(place, content): (u16, &&str)| {
-            let id = RecordId::of_request_at(envelope.request, place);
+        let draft = |(index, content): (u16, &&str)| {
+            let id = RecordId::of_request_at(envelope.request, index);
             Draft { kind: RecordKind::Crossing, ..draft(id, content) }
         };
         let drafts = (0..).zip(contents).map(draft).collect();
@@ -122,7 +122,7 @@ mod tests {
         let mut world = World::default();
         let envelope = crossings(&mut world, &["ann", "ben", "ann"]);
         let first = world.apply(&envelope);
-        let ids: Vec<_> = (0..3).map(|place| RecordId::of_request_at(envelope.request, place)).collect();
+        let ids: Vec<_> = (0..3).map(|index| RecordId::of_request_at(envelope.request, index)).collect();
         assert!(matches!(&first, Outcome::Changed(changed) if changed.id == ids[0] && changed.version == 1));
         let mut both = vec![ids[0], ids[2]];
         both.sort_unstable();

@@ -71,9 +71,9 @@ fn evict_if_full(existing: &[StoredOverride], now: UnixMillis) -> Result<Vec<Wri
     if existing.len() < OVERRIDES_MAX {
         return Ok(Vec::new());
     }
-    let out = existing.iter().map(|other| &other.header).filter(|header| !header.in_force(now));
-    let since = |header: &OverrideHeader| header.ended.as_ref().map_or(header.expires, |ended| ended.at);
-    match out.min_by_key(|header| (since(header), header.id)) {
+    let inactive = existing.iter().map(|other| &other.header).filter(|header| !header.in_force(now));
+    let inactive_since = |header: &OverrideHeader| header.ended.as_ref().map_or(header.expires, |ended| ended.at);
+    match inactive.min_by_key(|header| (inactive_since(header), header.id)) {
         Some(oldest) => Ok(vec![OVERRIDES.delete(&(oldest.dataset, Slotted(oldest.lookout), oldest.id))]),
         None => {
             let text = format!("the lookout has {OVERRIDES_MAX} overrides in force, which is the most; end one first");
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_id_of_another_content_is_refused() {
+    fn a_request_id_reused_with_other_content_is_refused() {
         let mut world = World::default();
         let lookout = world.created("one");
         let mut record = world.record_override(lookout, 1, 1_000);

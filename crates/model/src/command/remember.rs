@@ -24,10 +24,10 @@ use crate::storage::handles::{DEADLINES, FEED, HELD, OUTBOX, POSTED, RECORDS, RE
 use crate::storage::view::{Effects, Read, Timed, View, Write};
 
 /// The maximum number of expired requests that one write prunes, which is enough to keep up with growth.
-const FORGET_MAX: usize = 4;
+const PRUNE_MAX: usize = 4;
 /// Capacity reserved for what a change of one record writes besides its tokens. A `Write` is large, so reallocating
 /// the list is costly.
-const FURTHER_WRITES: usize = 8;
+const NON_TOKEN_WRITES: usize = 8;
 
 /// A decided request: its writes, its outcome, and its messages to other groups.
 pub struct Decided {
@@ -96,19 +96,19 @@ pub fn once_with_optional_event(
     change: impl FnOnce() -> Read<Decided>,
 ) -> Read<Effects> {
     let slot = id.slot();
-    let lanes = queue_source(context.group, slot);
+    let source_slot = queue_source(context.group, slot);
     let age = context.time.since(envelope.request.time());
     let ahead = envelope.request.time().since(context.time);
     if age > REQUEST_ID_MEMORY_MS || ahead > REQUEST_ID_MEMORY_MS {
         let text =
             "the request id is more than 24 hours from the log's time, so it cannot be known whether it was applied";
-        return refused(view, lanes, event, Refusal::new(RefusalCode::RequestTooOld, text));
+        return refused(view, source_slot, event, Refusal::new(RefusalCode::RequestTooOld, text));
     }
     let command = remembered_as(&envelope.command);
     if let Some(before) = REQUESTS.read(view, &(slot, envelope.request))? {
         if (before.command, before.record, before.content) != (command, id, content) {
             let text = "this request id was used for another change; make a new one";
-            return refused(view, lanes, event, Refusal::new(RefusalCode::RequestIdReused, text));
+            return refused(view, source_slot, event, Refusal::new(RefusalCode::RequestIdReused, text));
         }
         return Ok(Effects { writes: Vec::new(), outcome: before.outcome });
     }
@@ -116,11 +116,11 @@ pub fn once_with_optional_event(
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     if let Some(fault) = signed::fault(view, context.time, envelope)? {
-        return refuse_unsigned(view, lanes, event, fault);
+        return refuse_unsigned(view, source_slot, event, fault);
     }
     let Decided { mut writes, outcome, posts } = change()?;
-    writes.extend(post_to(view, lanes, posts)?);
-    for (at, request) in REQUESTS.older_than(view, slot, context.time.before(REQUEST_ID_MEMORY_MS), FORGET_MAX)? {
+    writes.extend(post_to(view, source_slot, posts)?);
+    for (at, request) in REQUESTS.older_than(view, slot, context.time.before(REQUEST_ID_MEMORY_MS), PRUNE_MAX)? {
         writes.push(REQUESTS.delete(slot, at, request));
     }
     let at = context.time.max(envelope.request.time());
@@ -180,9 +180,9 @@ pub fn misplaced_among(
     context: Context,
     slots: impl IntoIterator<Item = SlotId>,
 ) -> Read<Option<Refusal>> {
-    let first = SLOT_MAP.read(view, &())?;
+    let initial_map = SLOT_MAP.read(view, &())?;
     for slot in slots {
-        let held = HELD.read(view, &slot)?.unwrap_or_else(|| Held::at_first(first.as_ref(), context.group, slot));
+        let held = HELD.read(view, &slot)?.unwrap_or_else(|| Held::at_first(initial_map.as_ref(), context.group, slot));
         let text = match held.holding.answer() {
             Answer::Take => continue,
             Answer::Wait => format!("slot {} is being moved", slot.0),
@@ -208,12 +208,12 @@ pub fn told(
     code: Option<RefusalCode>,
     changes: Vec<ChangedRecord>,
 ) -> EventDraft {
-    let mut told = event.clone();
-    told.header.verdict = verdict.number();
-    told.header.code = code.map(|code| code.code().to_string());
-    told.header.changes = changes;
-    told.header.released_by = ReleasedBy::Outbox.number();
-    told
+    let mut event = event.clone();
+    event.header.verdict = verdict.number();
+    event.header.code = code.map(|code| code.code().to_string());
+    event.header.changes = changes;
+    event.header.released_by = ReleasedBy::Outbox.number();
+    event
 }
 
 /// Puts audit events into the outbox of a slot.
@@ -262,7 +262,7 @@ fn enqueue(view: &dyn View, from: SlotId, messages: impl Iterator<Item = (Destin
 /// The writes for a record's new version: the record, its tokens, its deadlines and, for a lookout, the search feed.
 /// Crossings are indexed newest first, because a commuter can have a thousand.
 pub fn put(before: Option<&StoredRecord>, after: StoredRecord) -> Vec<Write> {
-    let mut writes = Vec::with_capacity(after.header.tokens.len() + FURTHER_WRITES);
+    let mut writes = Vec::with_capacity(after.header.tokens.len() + NON_TOKEN_WRITES);
     put_into(&mut writes, before, after);
     writes
 }

@@ -70,14 +70,14 @@ mod tests {
     }
 
     #[test]
-    fn one_asks_and_another_removes_by_either_command() {
+    fn one_person_requests_and_another_removes_by_either_command() {
         for by_removal in [true, false] {
             let mut world = World::default();
             let id = world.created("one");
             let alone = world.remove(id, None);
             assert_eq!(code(&world.apply(&alone)), Some(RefusalCode::SecondPerson));
-            let ask = world.ask_removal(id);
-            assert_eq!(change(&world.apply(&ask)), Some(ChangeKind::RemovalRequested));
+            let request = world.ask_removal(id);
+            assert_eq!(change(&world.apply(&request)), Some(ChangeKind::RemovalRequested));
             let (again, alone) = (world.ask_removal(id), world.remove(id, None));
             assert_eq!(change(&world.apply(&again)), None, "a repeated request changes nothing");
             assert_eq!(code(&world.apply(&alone)), Some(RefusalCode::SecondPerson), "the requester cannot confirm");
@@ -96,8 +96,8 @@ mod tests {
     fn an_edit_or_a_refusal_withdraws_the_removal_request() {
         let mut world = World::default();
         let id = world.created("one");
-        let (ask, update) = (world.ask_removal(id), world.update(id, 2, "two"));
-        world.apply(&ask);
+        let (request, update) = (world.ask_removal(id), world.update(id, 2, "two"));
+        world.apply(&request);
         world.apply(&update);
         let second = asked_by("supervisor", world.ask_removal(id));
         assert_eq!(
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn one_is_enough_where_nobody_else_sees_it_and_for_other_kinds_but_not_for_a_listed_lookout() {
-        let made = |kind: RecordKind, level: AccessLevel, labels: &[&str]| {
+        let remove_alone = |kind: RecordKind, level: AccessLevel, labels: &[&str]| {
             let mut world = World::default();
             let mut create = world.create(level.number(), "one");
             let Command::CreateRecord(command) = &mut create.command else { unreachable!() };
@@ -123,19 +123,19 @@ mod tests {
             let remove = world.remove(id, None);
             code(&world.apply(&remove))
         };
-        let two = Some(RefusalCode::SecondPerson);
-        assert_eq!(made(RecordKind::Subject, AccessLevel::One, &[]), two);
-        assert_eq!(made(RecordKind::Lookout, AccessLevel::Four, &["U:supervisor"]), two);
-        assert_eq!(made(RecordKind::Lookout, AccessLevel::Four, &["U:officer"]), None);
-        assert_eq!(made(RecordKind::Link, AccessLevel::One, &[]), None);
+        let needs_two = Some(RefusalCode::SecondPerson);
+        assert_eq!(remove_alone(RecordKind::Subject, AccessLevel::One, &[]), needs_two);
+        assert_eq!(remove_alone(RecordKind::Lookout, AccessLevel::Four, &["U:supervisor"]), needs_two);
+        assert_eq!(remove_alone(RecordKind::Lookout, AccessLevel::Four, &["U:officer"]), None);
+        assert_eq!(remove_alone(RecordKind::Link, AccessLevel::One, &[]), None);
 
         let mut world = World::default();
         for envelope in [world.import_begin(1), world.import_batch(1, &[("a", "1")])] {
             world.apply(&envelope);
         }
-        let (alone, ask) = (world.remove(source_id("a"), None), world.ask_removal(source_id("a")));
-        assert_eq!(code(&world.apply(&alone)), two);
-        assert_eq!(change(&world.apply(&ask)), Some(ChangeKind::RemovalRequested));
+        let (alone, request) = (world.remove(source_id("a"), None), world.ask_removal(source_id("a")));
+        assert_eq!(code(&world.apply(&alone)), needs_two);
+        assert_eq!(change(&world.apply(&request)), Some(ChangeKind::RemovalRequested));
         let remove = asked_by("supervisor", world.remove(source_id("a"), None));
         assert_eq!(change(&world.apply(&remove)), Some(ChangeKind::Removed));
     }

@@ -36,11 +36,11 @@ pub struct Resealed {
 impl Resealed {
     /// Replaces the stored ciphertext if it is still the one that was decrypted, and returns whether it was.
     fn replaces(&self, existing: &mut Sealed) -> bool {
-        let is_that = (existing.key, existing.nonce) == self.from;
-        if is_that {
+        let is_unchanged = (existing.key, existing.nonce) == self.from;
+        if is_unchanged {
             existing.clone_from(&self.sealed);
         }
-        is_that
+        is_unchanged
     }
 }
 

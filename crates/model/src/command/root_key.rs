@@ -122,7 +122,7 @@ mod tests {
         RootMark { id, check: Token([id as u8; 16]) }
     }
 
-    fn held(world: &mut World, node: u64, keys: &[u32]) {
+    fn report_keys(world: &mut World, node: u64, keys: &[u32]) {
         let keys = keys.iter().map(|id| mark(*id)).collect();
         world.apply(&system(Command::HoldRootKeys(HoldRootKeys { node: NodeId(node), keys })));
     }
@@ -141,12 +141,12 @@ mod tests {
     fn a_root_key_comes_into_force_once_every_member_was_started_with_it() {
         let mut world = World::directory();
         for (node, keys) in [(1, &[1, 2][..]), (2, &[1][..]), (4, &[1][..])] {
-            held(&mut world, node, keys);
+            report_keys(&mut world, node, keys);
         }
         let Outcome::Refused(refusal) = replaced(&mut world, mark(2)) else { panic!("two members lack it") };
         assert!(refusal.text.contains("2, 3"), "{refusal}");
-        held(&mut world, 2, &[1, 2]);
-        held(&mut world, 3, &[1, 2]);
+        report_keys(&mut world, 2, &[1, 2]);
+        report_keys(&mut world, 3, &[1, 2]);
         let other = RootMark { check: Token([9; 16]), ..mark(2) };
         assert_eq!(code(&replaced(&mut world, other)), Some(RefusalCode::WrongState), "another key of the same number");
         assert_eq!(world.root_register().expect("reads").in_force, 1);
@@ -162,7 +162,7 @@ mod tests {
     #[test]
     fn an_earlier_root_key_is_needed_until_every_group_is_clear_of_it() {
         let mut world = World::directory();
-        (1..=3).for_each(|node| held(&mut world, node, &[1, 2, 3]));
+        (1..=3).for_each(|node| report_keys(&mut world, node, &[1, 2, 3]));
         assert_eq!(cleared(&mut world, GroupId::Directory, 1), 1, "there is no earlier root key");
         replaced(&mut world, mark(2));
         assert_eq!(cleared(&mut world, GroupId::Directory, 2), 1);
@@ -190,7 +190,7 @@ mod tests {
         };
         assert_eq!(code(&world.change("opr", "officer", personal(1))), None);
         assert_eq!(code(&world.apply(&make(DATA_KEY_FIRST, 1))), None);
-        (1..=3).for_each(|node| held(&mut world, node, &[1, 2]));
+        (1..=3).for_each(|node| report_keys(&mut world, node, &[1, 2]));
         replaced(&mut world, mark(2));
         let posts = world.posts();
         assert_eq!(code(&world.change("opr", "officer", personal(1))), Some(RefusalCode::KeyReplaced));

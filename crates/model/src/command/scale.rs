@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_are_added_in_their_order_and_moves_follow_each_other_and_never_meet_a_new_root_key() {
+    fn groups_are_added_in_order_and_moves_never_overlap_each_other_or_a_root_key_rotation() {
         let (world, refused) = (&mut World::directory(), Some(RefusalCode::WrongState));
         let add = |number| Command::AddGroup(AddGroup { number, founders: [(NodeId(1), "a:1".into())].into() });
         assert_eq!([apply(world, add(3)), apply(world, ordered(1, 2, None))], [refused; 2]);

@@ -271,7 +271,7 @@ pub(super) fn needs_preview(state: &SourceState) -> Refusal {
     Refusal::new(RefusalCode::ImportHeld, text)
 }
 
-/// Starts a run, unless this import has one that was interrupted.
+/// Starts a run (a numbered execution of an import or undo), unless this import has one that was interrupted.
 pub(super) fn open_run(state: &mut SourceState, import: ImportId, undoes: Option<u64>, stamp: &Stamp) {
     if !state.last.as_ref().is_some_and(|run| run.import == import && run.ended.is_none()) {
         // The run number is at least the log time, so that numbers also grow when a source's name passes to another

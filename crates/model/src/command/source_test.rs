@@ -37,7 +37,7 @@ fn state(world: &World) -> SourceState {
     world.state().source(&caller().agency, &list()).expect("reads").expect("a source")
 }
 
-/// Previews and begins an import that removes so many of 100 entries.
+/// Previews and begins an import that removes `removed` of 100 entries.
 fn start(world: &mut World, import: u8, removed: u64) -> Option<RefusalCode> {
     let change = ImportChange { before: 100, removed, harmed: removed, ..ImportChange::default() };
     track(world, import, ImportStep::Plan { change, fields: Vec::new(), default_limit: true });
@@ -93,7 +93,7 @@ fn begin_run(world: &mut World, run: u8) {
 fn import(world: &mut World, run: u8, edition: &[Option<&str>]) {
     begin_run(world, run);
     let entries: Vec<_> =
-        REFERENCES.into_iter().zip(edition).filter_map(|(at, content)| Some((at, (*content)?))).collect();
+        REFERENCES.into_iter().zip(edition).filter_map(|(reference, content)| Some((reference, (*content)?))).collect();
     for envelope in [world.import_batch(run, &entries), world.import_sweep(run, None)] {
         assert_eq!(code(&world.apply(&envelope)), None);
     }
@@ -107,7 +107,7 @@ fn undo(world: &mut World, run: u8) {
 }
 
 fn contents(world: &World) -> [Option<Vec<u8>>; 5] {
-    let records = REFERENCES.map(|at| world.record(Dataset::Tecs, source_id(at)).expect("reads"));
+    let records = REFERENCES.map(|reference| world.record(Dataset::Tecs, source_id(reference)).expect("reads"));
     records.map(|record| record.filter(|it| it.header.state == RecordState::Active).map(|it| it.sealed.ciphertext))
 }
 

@@ -40,7 +40,7 @@ mod tests {
                 world.write(writes);
             }
             let (posts, logs) = (world.posts(), [0, 1, 2, 3].map(|log| Destination::Group(GroupId::Audit(log))));
-            assert!(posts.iter().all(|it| it.lane.to == logs[0] || it.sequence == 1), "a new lane starts at 1");
+            assert!(posts.iter().all(|it| it.lane.to == logs[0] || it.sequence == 1), "a new queue starts at 1");
             logs.map(|log| posts.iter().filter(|it| it.lane.to == log).count())
         };
         let mut world = World::records(0, 4);

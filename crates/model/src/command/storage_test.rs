@@ -41,8 +41,8 @@ fn state(rows: &MemoryRows) -> &State<'_> {
 }
 
 fn timeline(state: &State<'_>, tokens: &[Token], after: Option<Timed>) -> Vec<StoredRecord> {
-    let places = tokens.iter().flat_map(|token| state.timed(*token, after, usize::MAX).expect("reads"));
-    let ids: BTreeMap<_, _> = places.map(|place| (place.order(), place.id)).collect();
+    let positions = tokens.iter().flat_map(|token| state.timed(*token, after, usize::MAX).expect("reads"));
+    let ids: BTreeMap<_, _> = positions.map(|position| (position.order(), position.id)).collect();
     ids.into_values().map(|id| state.record(BCI, id).expect("reads").expect("a record")).collect()
 }
 

@@ -35,23 +35,23 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         Ok(stamp) => stamp,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    let (mut writes, mut changes, mut user_notices, mut met) = (Vec::new(), Vec::new(), Vec::new(), BTreeSet::new());
+    let (mut writes, mut changes, mut user_notices, mut seen_ids) = (Vec::new(), Vec::new(), Vec::new(), BTreeSet::new());
     for Due { at, dataset, id } in command.due.iter().take(SWEEP_MAX).copied() {
         if at > context.time
             || DEADLINES.read(view, &(at, dataset, id))?.is_none()
             || is_on_its_way(view, id)?
-            || !met.insert(id)
+            || !seen_ids.insert(id)
         {
             continue;
         }
         let Some(before) = RECORDS.read(view, &(dataset, Slotted(id)))? else { continue };
-        let over = before.header.life.presence(context.time).overdue;
-        let edit = if over { pending(view, id)? } else { None };
+        let is_overdue = before.header.life.presence(context.time).overdue;
+        let edit = if is_overdue { pending(view, id)? } else { None };
         // If an unapproved edit expires, only that edit is reverted. The approved version stays until its own deadline.
         let approved = edit.as_ref().map(|edit| reverted(view, &before, edit, &stamp)).transpose()?.flatten();
         let approved = approved.filter(|it| !it.header.life.presence(context.time).overdue);
         let kind = if approved.is_some() { ChangeKind::Updated } else { ChangeKind::Expired };
-        let ended = approved.or_else(|| over.then(|| before.advanced(Step::Expire, stamp.clone())).flatten());
+        let ended = approved.or_else(|| is_overdue.then(|| before.advanced(Step::Expire, stamp.clone())).flatten());
         let notice = notice(&before, ended.as_ref(), context.time, envelope.request);
         let editors = edit.iter().flat_map(|edit| &edit.editors);
         let users: BTreeSet<_> = notices::owner(&before.header).into_iter().chain(editors).collect();

@@ -34,11 +34,11 @@ pub fn decide(view: &dyn View, context: Context, command: &TallyCrossings) -> Re
         if let Some(mut record) = RECORDS.read(view, &(Dataset::Bci, Slotted(*id)))?
             && record.header.state == RecordState::Active
             && token_of(&record.header).is_none()
-            && let Some(place) = Timed::of(&record.header)
+            && let Some(position) = Timed::of(&record.header)
         {
             record.header.tokens.push(*token);
             record.header.tokens.sort_unstable();
-            writes.extend([TIMED.put(*token, place), RECORDS.replace_version(record, true)]);
+            writes.extend([TIMED.put(*token, position), RECORDS.replace_version(record, true)]);
         }
     }
     Ok(Effects { writes, outcome: Outcome::Done(()) })

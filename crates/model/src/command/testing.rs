@@ -152,7 +152,7 @@ impl World {
         self.posts().iter().filter_map(event).collect()
     }
 
-    /// All that waits to be delivered.
+    /// The messages that wait in the outbox.
     pub fn posts(&self) -> Vec<Posted> {
         OUTBOX.scan(self).values(usize::MAX).expect("reads")
     }
@@ -172,8 +172,8 @@ impl World {
     }
 
     /// The indexes of the leaves under a lookup key, in order.
-    pub fn found(&self, way: &FoundBy) -> Vec<u64> {
-        self.state().leaves_found(std::slice::from_ref(way), 0, usize::MAX).expect("reads").rows
+    pub fn found(&self, key: &FoundBy) -> Vec<u64> {
+        self.state().leaves_found(std::slice::from_ref(key), 0, usize::MAX).expect("reads").rows
     }
 
     /// The ids under a token in the newest-first index (`TIMED`), sorted by id.
@@ -266,8 +266,8 @@ impl World {
 
     /// One user requests the removal, and another completes it.
     pub fn removed_by_two(&mut self, id: RecordId) {
-        let words = [self.ask_removal(id), asked_by("supervisor", self.remove(id, None))];
-        words.iter().for_each(|word| assert!(matches!(self.apply(word), Outcome::Changed(_))));
+        let envelopes = [self.ask_removal(id), asked_by("supervisor", self.remove(id, None))];
+        envelopes.iter().for_each(|envelope| assert!(matches!(self.apply(envelope), Outcome::Changed(_))));
     }
 
     pub fn advance(&mut self, id: RecordId, step: Step) -> Envelope {

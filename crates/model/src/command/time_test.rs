@@ -5,7 +5,7 @@ use crate::base::limits::{APPROVED_MS, PROVISIONAL_MS};
 use crate::command::testing::*;
 use crate::records::life::{Place, Stage, Step};
 
-fn place(world: &World, id: RecordId) -> Place {
+fn primary_status(world: &World, id: RecordId) -> Place {
     let record = View::record(world, Dataset::Tecs, id).expect("reads").expect("there");
     record.header.life.primary.expect("a lookout")
 }
@@ -23,7 +23,7 @@ fn reinstate(world: &mut World, lookouts: &[RecordId]) {
 }
 
 #[test]
-fn only_what_expired_in_the_future_is_reinstated_in_its_stage_and_once() {
+fn only_lookouts_that_expired_too_early_are_reinstated_to_their_stage_and_only_once() {
     let mut world = World::default();
     let old = world.created("old");
     expire(&mut world, PROVISIONAL_MS + 10);
@@ -32,7 +32,7 @@ fn only_what_expired_in_the_future_is_reinstated_in_its_stage_and_once() {
         let approval = asked_by("supervisor", world.advance(id, Step::Approve));
         world.apply(&approval);
     }
-    let (now, term) = (world.time, place(&world, approved).until);
+    let (now, term) = (world.time, primary_status(&world, approved).until);
     world.time = now.after(60_000);
     let take_off = world.advance(off, Step::TakeOff);
     world.apply(&take_off);
@@ -40,20 +40,20 @@ fn only_what_expired_in_the_future_is_reinstated_in_its_stage_and_once() {
     let edit = world.update(edited, 3, "unapproved content");
     assert!(matches!(world.apply(&edit), Outcome::Changed(_)));
     let all = [old, provisional, approved, edited, off, approved];
-    assert_eq!(place(&world, approved).stage, Stage::Expired);
+    assert_eq!(primary_status(&world, approved).stage, Stage::Expired);
 
     world.time = now;
     reinstate(&mut world, &all);
-    let stages = all.map(|id| place(&world, id).stage.code());
+    let stages = all.map(|id| primary_status(&world, id).stage.code());
     assert_eq!(stages, ["expired", "provisional", "approved", "provisional", "off", "approved"]);
-    assert_eq!(place(&world, approved).until, term);
-    assert_eq!(place(&world, provisional).until, Some(world.time.after(PROVISIONAL_MS)));
+    assert_eq!(primary_status(&world, approved).until, term);
+    assert_eq!(primary_status(&world, provisional).until, Some(world.time.after(PROVISIONAL_MS)));
 
     let events = world.outbox().len();
     reinstate(&mut world, &all);
     assert_eq!((world.history(approved).len(), world.outbox().len()), (4, events));
     expire(&mut world, PROVISIONAL_MS + 10);
-    assert_eq!(place(&world, provisional).stage, Stage::Expired, "its new deadline is in force");
+    assert_eq!(primary_status(&world, provisional).stage, Stage::Expired, "its new deadline is in force");
 }
 
 #[test]
@@ -66,13 +66,13 @@ fn only_a_rewind_sets_log_time_back_and_never_that_of_an_audit_log() {
 }
 
 #[test]
-fn a_mark_from_before_a_setting_is_void() {
+fn a_time_mark_from_before_a_time_correction_is_ignored() {
     let mut world = World::directory();
-    let (ahead, right) = (world.time, world.time.before(PROVISIONAL_MS));
+    let (ahead, correct) = (world.time, world.time.before(PROVISIONAL_MS));
     let mark = ChangeTime::Mark(Mark { since: ahead, now: ahead, settings: 0 });
-    for change in [mark.clone(), ChangeTime::Confirm((caller().user, right)), mark] {
+    for change in [mark.clone(), ChangeTime::Confirm((caller().user, correct)), mark] {
         assert_eq!(world.apply(&system(Later::ChangeTime(change).into())), Outcome::Done(()));
     }
     let record = world.only(TIME).expect("recorded");
-    assert_eq!((record.marked, record.has_gap, record.settings), (right, false, 1));
+    assert_eq!((record.marked, record.has_gap, record.settings), (correct, false, 1));
 }

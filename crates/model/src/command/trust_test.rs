@@ -105,7 +105,7 @@ fn a_root_is_approved_by_a_second_holder_of_the_function_and_only_if_the_proposa
     let id = propose(&mut office, "dora", root(&named, false)).expect("proposed");
     assert_eq!(approve(&mut office, "dora", id), Some(SeparationOfDuties));
     assert_eq!(approve(&mut office, "lee", id), Some(UnknownObject));
-    assert_eq!(approve(&mut office, "ann", id), Some(UnknownObject), "a control officer only keeps accounts");
+    assert_eq!(approve(&mut office, "ann", id), Some(UnknownObject), "a control officer only manages accounts");
     assert_eq!(mark(&office, &named), Some("Imported"));
 
     assert_eq!(approve(&mut office, "eve", id), None);

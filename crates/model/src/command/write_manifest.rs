@@ -49,8 +49,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
     // Reserve one write per token, and three more per record: the record, its change log row and at most one event.
-    let room = records.iter().map(|(draft, _)| draft.tokens.len() + 3).sum();
-    let (mut writes, mut changes) = (Vec::with_capacity(room), Vec::with_capacity(records.len()));
+    let capacity = records.iter().map(|(draft, _)| draft.tokens.len() + 3).sum();
+    let (mut writes, mut changes) = (Vec::with_capacity(capacity), Vec::with_capacity(records.len()));
     for (draft, replaces) in records {
         let before = RECORDS.read(view, &(draft.dataset, Slotted(draft.id)))?;
         let (after, kind) = match &before {

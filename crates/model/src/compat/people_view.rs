@@ -53,7 +53,7 @@ pub trait PeopleView {
     fn policy_bundle(&self) -> Read<Option<PolicyBundle>>;
     /// The access policies that wait for approval.
     fn proposed_bundle(&self) -> Read<Option<ProposedBundle>>;
-    /// A case of disclosure.
+    /// A disclosure request and its decision.
     fn disclosure_case(&self, id: RecordId) -> Read<Option<DisclosureCase>>;
     /// The scope of the accounting of disclosures, if it has been set.
     fn accounting(&self) -> Read<Option<Accounting>>;

@@ -46,11 +46,11 @@ pub trait View: PeopleView + SlotView {
     fn mailbox(&self, owner: &UserId) -> Read<Mailbox>;
     /// The ids of a record's links or, if `id` is a link, of the records that it connects, in order of id.
     fn linked(&self, id: RecordId, limit: usize) -> Read<Vec<RecordId>>;
-    /// What is remembered of a request.
+    /// The stored outcome of a request, with which a retry is answered.
     fn request(&self, slot: SlotId, request: RequestId) -> Read<Option<Remembered>>;
     /// The oldest remembered requests of a slot, recorded before a time.
     fn requests_before(&self, slot: SlotId, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, RequestId)>>;
-    /// The map that the cluster was founded with.
+    /// The assignment of slots to groups that the cluster started with.
     fn slot_map(&self) -> Read<Option<SlotMap>>;
     /// The latest import of a source.
     fn import(&self, source: &SourceList) -> Read<Option<ImportState>>;
@@ -63,7 +63,7 @@ pub trait View: PeopleView + SlotView {
     ) -> Read<Vec<(RecordId, ImportId)>>;
     /// The sequence number of the last message posted to a lane, which is a message queue between groups.
     fn posted(&self, lane: Lane) -> Read<u64>;
-    /// The last sequence received from a lane.
+    /// The sequence number of the last message received from a queue.
     fn cursor(&self, lane: Lane) -> Read<u64>;
     /// The sequence numbers of a queue that are still in the outbox, up to and including `up_to`, oldest first.
     fn outbox(&self, lane: Lane, up_to: u64, limit: usize) -> Read<Vec<u64>>;
@@ -73,7 +73,7 @@ pub trait View: PeopleView + SlotView {
     fn shards(&self) -> Read<Shards>;
     /// The hash of a complete subtree of a year's tree.
     fn tree_node(&self, year: u16, node: Node) -> Read<Option<Hash>>;
-    /// The last number of an event within a session or port.
+    /// The sequence number of the last audit event of a session or port.
     fn sequence(&self, scope: &Scope) -> Read<Option<Last>>;
     /// The sessions whose first event was recorded before a time, oldest first.
     fn sessions_begun(&self, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, SessionName)>>;

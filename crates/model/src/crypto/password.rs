@@ -73,25 +73,25 @@ impl Password {
 }
 
 /// Whether most characters repeat the previous one or are adjacent to it in the alphabet or the digits.
-fn is_run(signs: &[char]) -> bool {
-    let near = signs.windows(2).filter(|two| (two[0] as u32).abs_diff(two[1] as u32) <= 1).count();
-    near * 4 >= (signs.len() - 1) * 3
+fn is_run(characters: &[char]) -> bool {
+    let near = characters.windows(2).filter(|two| (two[0] as u32).abs_diff(two[1] as u32) <= 1).count();
+    near * 4 >= (characters.len() - 1) * 3
 }
 
 /// Whether it consists only of blocklisted words, with symbols and digits around them, between them or in place of
 /// letters.
-fn is_made_of_words(signs: &[char]) -> bool {
-    let letters: String = signs.iter().filter(|sign| sign.is_alphabetic()).collect();
-    let ends = |sign: &&char| sign.is_alphabetic();
-    let from = signs.iter().position(|sign| ends(&sign)).unwrap_or(signs.len());
-    let to = signs.iter().rposition(|sign| ends(&sign)).map_or(from, |at| at + 1);
-    let unmasked: String = signs[from..to].iter().filter_map(|sign| letter_for(*sign)).collect();
-    [letters, unmasked].iter().any(|text| splits(text))
+fn is_made_of_words(characters: &[char]) -> bool {
+    let letters: String = characters.iter().filter(|character| character.is_alphabetic()).collect();
+    let is_letter = |character: &&char| character.is_alphabetic();
+    let from = characters.iter().position(|character| is_letter(&character)).unwrap_or(characters.len());
+    let to = characters.iter().rposition(|character| is_letter(&character)).map_or(from, |at| at + 1);
+    let substituted: String = characters[from..to].iter().filter_map(|character| letter_for(*character)).collect();
+    [letters, substituted].iter().any(|text| splits_into_words(text))
 }
 
 /// The letter that a symbol replaces, as in `p@ssw0rd`.
-fn letter_for(sign: char) -> Option<char> {
-    match sign {
+fn letter_for(character: char) -> Option<char> {
+    match character {
         '0' => Some('o'),
         '1' | '!' => Some('i'),
         '3' => Some('e'),
@@ -103,7 +103,7 @@ fn letter_for(sign: char) -> Option<char> {
 }
 
 /// Whether a text is empty or consists only of blocklisted words.
-fn splits(text: &str) -> bool {
+fn splits_into_words(text: &str) -> bool {
     let words = || WORDS.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let mut reached = vec![false; text.len() + 1];
     reached[0] = true;

@@ -3,7 +3,7 @@
 use crate::base::codec::Stored;
 use serde::{Deserialize, Serialize};
 
-/// Ciphertext with what is needed to open it.
+/// Ciphertext with the algorithm, key id and nonce that are needed to decrypt it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
     pub algorithm: u8,

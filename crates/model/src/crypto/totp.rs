@@ -153,9 +153,9 @@ mod tests {
     fn a_code_is_accepted_only_within_one_step() {
         let secret = secret(CodeDigest::Sha1, b"12345678901234567890");
         let step = 50_000_000;
-        for (away, taken) in [(-2, false), (-1, true), (0, true), (1, true), (2, false)] {
-            let now = UnixMillis(((step as i64 + away) as u64) * STEP_MS + 7);
-            assert_eq!(secret.step_of_code(&secret.code(step), now), taken.then_some(step), "{away}");
+        for (offset, is_accepted) in [(-2, false), (-1, true), (0, true), (1, true), (2, false)] {
+            let now = UnixMillis(((step as i64 + offset) as u64) * STEP_MS + 7);
+            assert_eq!(secret.step_of_code(&secret.code(step), now), is_accepted.then_some(step), "{offset}");
         }
         for wrong in ["", "12345", "1234567", "abcdef", "\u{661}\u{662}\u{663}"] {
             assert_eq!(secret.step_of_code(wrong, UnixMillis(step * STEP_MS)), None, "{wrong}");

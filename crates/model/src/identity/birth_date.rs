@@ -7,7 +7,7 @@ use crate::base::error::Warning;
 
 /// Nobody born in or before this year still travels.
 const TOO_OLD: i16 = 1905;
-/// A later year in a query is never Gregorian. For earlier years, it depends on the query date.
+/// A birth year after this one in a query is never Gregorian. For earlier years, that depends on the query date.
 const QUERY_YEAR_MAX: i16 = 2099;
 /// A later year in a record is doubtful. Indexes have no clock, so this is fixed; raising it needs a new index version.
 const RECORD_YEAR_MAX: i16 = 2026;

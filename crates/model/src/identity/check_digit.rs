@@ -56,8 +56,8 @@ fn digits(text: &str) -> impl Iterator<Item = u32> {
     text.chars().filter_map(|c| c.to_digit(10))
 }
 
-fn wrong_digit(name: &str, found: char, right: char) -> Option<String> {
-    (found != right).then(|| format!("{name}: the check digit is {found}, should be {right}"))
+fn wrong_digit(name: &str, found: char, correct: char) -> Option<String> {
+    (found != correct).then(|| format!("{name}: the check digit is {found}, should be {correct}"))
 }
 
 fn vin(number: &str) -> Option<String> {
@@ -73,8 +73,8 @@ fn vin(number: &str) -> Option<String> {
         return None;
     }
     let sum = weighted(number.chars().filter_map(vin_value), VIN_WEIGHTS.into_iter());
-    let right = if sum % 11 == 10 { 'X' } else { char::from_digit(sum % 11, 10)? };
-    wrong_digit("VIN", number.chars().nth(VIN_CHECK_AT)?, right)
+    let correct = if sum % 11 == 10 { 'X' } else { char::from_digit(sum % 11, 10)? };
+    wrong_digit("VIN", number.chars().nth(VIN_CHECK_AT)?, correct)
 }
 
 /// The check digit value of a VIN character. `None` for I, O, Q and other invalid characters.
@@ -184,10 +184,10 @@ mod tests {
         #[test]
         fn a_single_wrong_digit_of_an_imo_number_is_detected(six in 100_000u32..1_000_000, at in 0usize..7, other in 1u32..10) {
             let six = six.to_string();
-            let right = (0..10).map(|digit| format!("{six}{digit}"))
+            let correct = (0..10).map(|digit| format!("{six}{digit}"))
                 .find(|number| check(RegistrationKind::Imo, number).is_none())
                 .expect("one digit fits");
-            let mut changed: Vec<u32> = digits(&right).collect();
+            let mut changed: Vec<u32> = digits(&correct).collect();
             changed[at] = (changed[at] + other) % 10;
             let changed: String = changed.iter().map(u32::to_string).collect();
             // Weights that share a factor with ten miss some typos.

@@ -153,8 +153,8 @@ mod tests {
         for code in ["EUE", "UNO", "UNA", "XOM", "XPO", "XXA", "XXB", "XXC", "XXX"] {
             assert_eq!(code_of(code), Some(code));
         }
-        let taken = |code: &&str| rows().any(|(alpha3, alpha2, ..)| [alpha3, alpha2].contains(code));
-        assert!(!BRITISH.iter().any(taken), "no country has such a code");
+        let is_country_code = |code: &&str| rows().any(|(alpha3, alpha2, ..)| [alpha3, alpha2].contains(code));
+        assert!(!BRITISH.iter().any(is_country_code), "no country has such a code");
     }
 
     #[test]

@@ -152,7 +152,7 @@ fn scan_with(text: &str, at: UnixMillis, national: fn(&MrzData) -> Vec<String>) 
         return Err(invalid(format!("has {count} characters, at most {MRZ_CHARS_MAX} are allowed")));
     }
     let today = at.day().ok_or_else(|| invalid("is asked for on a day of no calendar".into()))?;
-    let (mut lines, short) = lines(text).map_err(invalid)?;
+    let (mut lines, is_name_padded) = lines(text).map_err(invalid)?;
     if let Some(card) = french::scan(&lines, today) {
         return Ok(card);
     }
@@ -165,7 +165,7 @@ fn scan_with(text: &str, at: UnixMillis, national: fn(&MrzData) -> Vec<String>) 
         repaired.push(layout.number);
     }
     let national_numbers = national(&data);
-    let mut zone = Reading { layout, lines, data, today, repaired, short }.evaluate();
+    let mut zone = Reading { layout, lines, data, today, repaired, is_name_padded }.evaluate();
     if let Some(scanned) = russian {
         russian::correct(&mut zone, &scanned);
     }
@@ -224,14 +224,14 @@ fn lines(text: &str) -> Result<(Vec<String>, bool), String> {
 /// The lines of a text that is exactly a zone, as most readers send it.
 fn whole_lines(text: &str) -> Option<Vec<String>> {
     let width = text.lines().next()?.len();
-    let is_sign = |byte: u8| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'<');
+    let is_mrz_char = |byte: u8| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'<');
     let fits = |layout: &Layout| layout.width == width && layout.lines == text.lines().count();
     let is_zone =
-        [TD1, TD2, TD3].iter().any(fits) && text.lines().all(|it| it.len() == width && it.bytes().all(is_sign));
+        [TD1, TD2, TD3].iter().any(fits) && text.lines().all(|it| it.len() == width && it.bytes().all(is_mrz_char));
     is_zone.then(|| text.lines().map(String::from).collect())
 }
 
-/// [`lines`] for any text.
+/// The slow path of [`lines`], which first cleans up typing and scanning errors.
 fn cleaned_lines(text: &str) -> Result<(Vec<String>, bool), String> {
     let text: String = text.nfkc().collect();
     let unframed = reader::lines(&text);
@@ -244,7 +244,7 @@ fn cleaned_lines(text: &str) -> Result<(Vec<String>, bool), String> {
                 88 => TD3.width,
                 72 => TD2.width,
                 90 => TD1.width,
-                count => return Err(shape(&[count])),
+                count => return Err(line_length_error(&[count])),
             };
             let all: Vec<char> = all.chars().collect();
             all.chunks(width).map(|line| line.iter().collect()).collect()
@@ -261,10 +261,10 @@ fn cleaned_lines(text: &str) -> Result<(Vec<String>, bool), String> {
                 lines[1] = clean_blanks(given[1]);
                 (*width, 0)
             }
-            None => return Err(shape(&counts)),
+            None => return Err(line_length_error(&counts)),
         },
         [first, second, _] if *first == TD1.width && *second == TD1.width => (TD1.width, 2),
-        _ => return Err(shape(&counts)),
+        _ => return Err(line_length_error(&counts)),
     };
     let line = &mut lines[names];
     if given.len() > 1 && line.chars().count() != width {
@@ -276,18 +276,18 @@ fn cleaned_lines(text: &str) -> Result<(Vec<String>, bool), String> {
     }
     let count = line.chars().count();
     if count > width {
-        let kept: String = line.chars().take(width).collect();
+        let truncated: String = line.chars().take(width).collect();
         if line.chars().skip(width).any(|c| c != '<') {
-            return Err(shape(&counts));
+            return Err(line_length_error(&counts));
         }
-        *line = kept;
+        *line = truncated;
     }
-    let short = count < width;
+    let is_name_padded = count < width;
     line.extend(std::iter::repeat_n('<', width.saturating_sub(count)));
-    Ok((lines, short))
+    Ok((lines, is_name_padded))
 }
 
-fn shape(counts: &[usize]) -> String {
+fn line_length_error(counts: &[usize]) -> String {
     let counts: Vec<String> = counts.iter().take(4).map(usize::to_string).collect();
     format!(
         "has lines of {} characters; a passport or visa has 2 of 44, other visas and cards 2 of 36 or 3 of 30",
@@ -389,7 +389,7 @@ struct Reading {
     data: MrzData,
     today: PartialDate,
     repaired: Vec<(usize, usize)>,
-    short: bool,
+    is_name_padded: bool,
 }
 
 impl Reading {
@@ -406,21 +406,21 @@ impl Reading {
         let full = format!("{} {}", data.given_names, data.surname).trim().to_string();
         let name = full.chars().any(char::is_alphabetic).then_some(full);
         let number = data.full_document_number().to_string();
-        let (issuing_state, issued) = self.state("issuing_state", &data.issuing_country, self.layout.states[0]);
-        let (nationality, national) = self.state("nationality", &data.nationality, self.layout.states[1]);
-        let (birth_date, born) = self.date("birth_date", self.layout.birth, data.checks.date_of_birth);
-        let (mut expiry, mut expires) = self.date("expiry", self.layout.expiry, data.checks.date_of_expiry);
+        let (issuing_state, issuer_check) = self.state("issuing_state", &data.issuing_country, self.layout.states[0]);
+        let (nationality, nationality_check) = self.state("nationality", &data.nationality, self.layout.states[1]);
+        let (birth_date, birth_check) = self.date("birth_date", self.layout.birth, data.checks.date_of_birth);
+        let (mut expiry, mut expiry_check) = self.date("expiry", self.layout.expiry, data.checks.date_of_expiry);
         if kind == DocumentKind::NationalId && expiry.take_if(|it| is_permanent(*it, birth_date, self.today)).is_some()
         {
             let note = "990101 on an older person's card means that it does not expire".to_string();
-            expires = DocumentCheck { value: String::new(), result: CheckResult::Missing, note, ..expires };
+            expiry_check = DocumentCheck { value: String::new(), result: CheckResult::Missing, note, ..expiry_check };
         }
         let expired = expiry.is_some_and(|expiry| expiry.is_over(self.today));
         if let Some(expiry) = expiry.filter(|_| expired) {
-            expires.note =
-                note([Some(format!("expired on {expiry}")), Some(expires.note).filter(|note| !note.is_empty())]);
+            expiry_check.note =
+                note([Some(format!("expired on {expiry}")), Some(expiry_check.note).filter(|note| !note.is_empty())]);
         }
-        let (sex, sexed) = self.sex();
+        let (sex, sex_check) = self.sex();
         let mut checks = vec![
             DocumentCheck {
                 field: "kind",
@@ -428,16 +428,16 @@ impl Reading {
                 result: CheckResult::Ok,
                 note: format!("document code {}", data.document_type),
             },
-            issued,
+            issuer_check,
             self.name_check(name.as_deref()),
             self.number_check(&number),
-            national,
-            born,
-            sexed,
-            expires,
+            nationality_check,
+            birth_check,
+            sex_check,
+            expiry_check,
         ];
-        checks.extend(self.further("personal_number", self.layout.personal, data.checks.personal_number));
-        checks.extend(self.further("composite", self.layout.composite, data.checks.composite));
+        checks.extend(self.standalone_check("personal_number", self.layout.personal, data.checks.personal_number));
+        checks.extend(self.standalone_check("composite", self.layout.composite, data.checks.composite));
         // `XXA` and similar codes are not nationalities, so they must not cause a nationality mismatch.
         let nationality = nationality.filter(|code| !code.starts_with("XX"));
         Mrz {
@@ -459,22 +459,22 @@ impl Reading {
         self.lines.get(line).and_then(|line| line.get(at..at + count)).unwrap_or_default()
     }
 
-    fn repaired(&self, place: (usize, usize)) -> Option<String> {
-        self.repaired.contains(&place).then(|| "read letters as digits or the reverse".to_string())
+    fn repaired(&self, location: (usize, usize)) -> Option<String> {
+        self.repaired.contains(&location).then(|| "read letters as digits or the reverse".to_string())
     }
 
-    /// Evaluates the check digit at `place`, which covers the preceding field.
-    fn verdict(&self, place: (usize, usize), field: &str, fits: Option<bool>) -> (CheckResult, Option<String>) {
-        let stands = self.part(place, 1);
-        match fits {
-            Some(false) if stands == "<" => (CheckResult::Missing, Some("has no check digit".to_string())),
-            Some(false) if !stands.bytes().all(|byte| byte.is_ascii_digit()) => {
+    /// Evaluates the check digit at `location`, which covers the preceding field.
+    fn verdict(&self, location: (usize, usize), field: &str, is_valid: Option<bool>) -> (CheckResult, Option<String>) {
+        let printed = self.part(location, 1);
+        match is_valid {
+            Some(false) if printed == "<" => (CheckResult::Missing, Some("has no check digit".to_string())),
+            Some(false) if !printed.bytes().all(|byte| byte.is_ascii_digit()) => {
                 (CheckResult::Unreadable, Some("its check digit is none".to_string()))
             }
             Some(false) => {
-                let right = ::mrz::check_digit(field).ok().filter(|_| !field.is_empty());
-                let right = right.map_or_else(|| "does not fit".to_string(), |right| format!("should be {right}"));
-                (CheckResult::Wrong, Some(format!("the check digit is {stands}, {right}")))
+                let correct = ::mrz::check_digit(field).ok().filter(|_| !field.is_empty());
+                let correct = correct.map_or_else(|| "does not fit".to_string(), |correct| format!("should be {correct}"));
+                (CheckResult::Wrong, Some(format!("the check digit is {printed}, {correct}")))
             }
             _ => (CheckResult::Ok, None),
         }
@@ -485,7 +485,7 @@ impl Reading {
         let full = !self.part((line, at), self.layout.width - at).ends_with('<');
         let notes = [
             full.then(|| "fills its field, so it may be cut short".to_string()),
-            self.short.then(|| "its line was short and was filled up".to_string()),
+            self.is_name_padded.then(|| "its line was short and was filled up".to_string()),
             self.repaired((line, at)),
         ];
         let result = if name.is_some() { CheckResult::Ok } else { CheckResult::Missing };
@@ -496,24 +496,24 @@ impl Reading {
         let (line, at) = self.layout.number;
         let long = self.data.document_number_full.is_some();
         let fits = self.data.checks.document_number;
-        let (result, found) = match fits {
+        let (result, remark) = match fits {
             // The check digit of a long number follows its overflow part.
             Some(false) if long => (CheckResult::Wrong, Some("the check digit of the long number does not fit".into())),
             fits => self.verdict((line, at + NUMBER_CHARS), self.part((line, at), NUMBER_CHARS), fits),
         };
         let repaired = self.repaired.contains(&(line, at)).then(|| "repaired by its check digit".to_string());
-        let note = note([found, repaired, self.repaired((line, at + NUMBER_CHARS))]);
+        let note = note([remark, repaired, self.repaired((line, at + NUMBER_CHARS))]);
         DocumentCheck { field: "document_number", value: number.to_string(), result, note }
     }
 
-    fn state(&self, field: &'static str, code: &str, place: (usize, usize)) -> (Option<String>, DocumentCheck) {
+    fn state(&self, field: &'static str, code: &str, location: (usize, usize)) -> (Option<String>, DocumentCheck) {
         let known = country::code_of(code).filter(|_| !code.is_empty()).map(str::to_string);
-        let (result, found) = match (code.is_empty(), &known) {
+        let (result, remark) = match (code.is_empty(), &known) {
             (true, _) => (CheckResult::Missing, None),
             (_, None) => (CheckResult::Unreadable, Some("no state has this code".to_string())),
             (_, Some(known)) => (CheckResult::Ok, country::name_of(known).map(str::to_string)),
         };
-        let check = DocumentCheck { field, value: code.to_string(), result, note: note([found, self.repaired(place)]) };
+        let check = DocumentCheck { field, value: code.to_string(), result, note: note([remark, self.repaired(location)]) };
         (known, check)
     }
 
@@ -521,21 +521,21 @@ impl Reading {
     fn date(
         &self,
         field: &'static str,
-        place: (usize, usize),
+        location: (usize, usize),
         fits: Option<bool>,
     ) -> (Option<PartialDate>, DocumentCheck) {
-        let (line, at) = place;
-        let written = self.part(place, DATE_CHARS);
-        let (result, found) = self.verdict((line, at + DATE_CHARS), written, fits);
+        let (line, at) = location;
+        let written = self.part(location, DATE_CHARS);
+        let (result, remark) = self.verdict((line, at + DATE_CHARS), written, fits);
         let date = if field == "expiry" { expiry(written, self.today) } else { birth(written, self.today) };
         // Some issuers write an impossible month or day for an unknown one. The check digit shows that it was read right.
         let is_birth = field != "expiry" && result == CheckResult::Ok;
         let date = date.or_else(|| birth(&format!("{}<<<<", written.get(..2).filter(|_| is_birth)?), self.today));
-        let check = |value: String, result, found| DocumentCheck {
+        let check = |value: String, result, remark| DocumentCheck {
             field,
             value,
             result,
-            note: note([found, self.repaired(place)]),
+            note: note([remark, self.repaired(location)]),
         };
         let has_no_year =
             written.starts_with("<<") || written.starts_with("XX") || ["000000", "999999"].contains(&written);
@@ -545,7 +545,7 @@ impl Reading {
         match date {
             None => (None, check(written.to_string(), CheckResult::Unreadable, Some("is no date".to_string()))),
             // A misread date could count as evidence against a true match.
-            Some(date) => (Some(date).filter(|_| result == CheckResult::Ok), check(date.to_string(), result, found)),
+            Some(date) => (Some(date).filter(|_| result == CheckResult::Ok), check(date.to_string(), result, remark)),
         }
     }
 
@@ -561,11 +561,11 @@ impl Reading {
     }
 
     /// Evaluates a standalone check digit. Returns `None` if the layout lacks it.
-    fn further(&self, field: &'static str, place: Option<(usize, usize)>, fits: Option<bool>) -> Option<DocumentCheck> {
-        let place = place?;
-        let (result, found) = self.verdict(place, "", fits);
+    fn standalone_check(&self, field: &'static str, location: Option<(usize, usize)>, fits: Option<bool>) -> Option<DocumentCheck> {
+        let location = location?;
+        let (result, remark) = self.verdict(location, "", fits);
         let value = if field == "personal_number" { self.data.personal_number().unwrap_or_default() } else { "" };
-        Some(DocumentCheck { field, value: value.to_string(), result, note: note([found, self.repaired(place)]) })
+        Some(DocumentCheck { field, value: value.to_string(), result, note: note([remark, self.repaired(location)]) })
     }
 }
 
@@ -592,9 +592,9 @@ impl Mrz {
             CheckResult::Ok if check.field == licence::BARCODE => Some(Warning::new(check.field, check.note.clone())),
             CheckResult::Wrong | CheckResult::Unreadable => {
                 let value = if check.value.is_empty() { String::new() } else { format!("{}: ", check.value) };
-                let unasked = matches!(check.field, "birth_date" | "nationality").then_some(", so it is not asked for");
+                let not_screened = matches!(check.field, "birth_date" | "nationality").then_some(", so it is not asked for");
                 let note = if check.note.is_empty() { "cannot be read" } else { &check.note };
-                Some(Warning::new(check.field, format!("{value}{note}{}", unasked.unwrap_or_default())))
+                Some(Warning::new(check.field, format!("{value}{note}{}", not_screened.unwrap_or_default())))
             }
             _ => None,
         };
@@ -616,8 +616,8 @@ fn parts(written: &str) -> Option<(u8, Option<u8>, Option<u8>)> {
 fn birth(written: &str, today: PartialDate) -> Option<PartialDate> {
     let (year, month, day) = parts(written)?;
     let this_century = today.year() / 100 * 100 + i16::from(year);
-    let to_come = (this_century, month.unwrap_or(1), day.unwrap_or(1)) > today.first_day();
-    PartialDate::new(if to_come { this_century - 100 } else { this_century }, month, day).ok()
+    let is_future = (this_century, month.unwrap_or(1), day.unwrap_or(1)) > today.first_day();
+    PartialDate::new(if is_future { this_century - 100 } else { this_century }, month, day).ok()
 }
 
 /// The matching date nearest to `today`.

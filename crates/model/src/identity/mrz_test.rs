@@ -78,18 +78,18 @@ fn a_wrong_check_digit_is_named_and_its_date_is_not_relied_on() {
 
 #[test]
 fn an_expired_document_is_reported() {
-    let said = |mrz: &Mrz| mrz.warnings().iter().any(|warning| warning.text == "the document expired on 2012-04-15");
+    let warns_of_expiry = |mrz: &Mrz| mrz.warnings().iter().any(|warning| warning.text == "the document expired on 2012-04-15");
     let text = format!("{TD3_ONE}\n{TD3_TWO}");
     let expired = zone(&text);
-    assert!(expired.expired && said(&expired));
+    assert!(expired.expired && warns_of_expiry(&expired));
     assert_eq!(result_of(&expired, "expiry"), (CheckResult::Ok, "expired on 2012-04-15".into()));
     let at = |day: u64| read(&text, UnixMillis(day * 24 * 60 * 60 * 1000)).expect("reads");
     // 15 April 2012 is day 15,445. A document is valid on its expiry date.
-    assert!(!at(15_445).expired && !said(&at(15_445)) && at(15_446).expired);
+    assert!(!at(15_445).expired && !warns_of_expiry(&at(15_445)) && at(15_446).expired);
 }
 
 #[test]
-fn only_an_older_persons_identity_card_does_not_end_in_1999() {
+fn expiry_990101_means_no_expiry_only_on_an_older_persons_identity_card() {
     let checked = |field: &str| format!("{field}{}", ::mrz::check_digit(field).expect("digits"));
     let with = |code: &str, born: &str, ends: &str| {
         let (number, born, ends) = (checked("D23145890"), checked(born), checked(ends));
@@ -131,10 +131,10 @@ fn two_digit_years_give_past_births_and_the_nearest_expiries() {
 
 #[test]
 fn unambiguous_scanner_errors_are_corrected() {
-    let right = zone(&format!("{TD3_ONE}\n{TD3_TWO}"));
+    let original = zone(&format!("{TD3_ONE}\n{TD3_TWO}"));
     let same = |text: &str| {
         let mrz = zone(text);
-        assert_eq!((&mrz.name, &mrz.number, mrz.birth_date), (&right.name, &right.number, right.birth_date), "{text}");
+        assert_eq!((&mrz.name, &mrz.number, mrz.birth_date), (&original.name, &original.number, original.birth_date), "{text}");
     };
     same(&format!("{TD3_ONE}{TD3_TWO}"));
     same(&format!("  {TD3_ONE} {TD3_TWO}\n"));
@@ -149,7 +149,7 @@ fn unambiguous_scanner_errors_are_corrected() {
     // Letters in dates and digits in names.
     same(&format!("{}\n{}", TD3_ONE.replace("ERIKSSON", "ER1K5S0N"), TD3_TWO.replace("7408122", "74O8IZZ")));
     let spaced = zone(&format!("{}\n{TD3_TWO}", TD3_ONE.replace("ANNA<", "ANNA < ")));
-    assert_eq!(spaced.name, right.name);
+    assert_eq!(spaced.name, original.name);
 }
 
 #[test]
@@ -193,12 +193,12 @@ proptest! {
         code in "[PVIAC]", text in "[A-Z0-9<]{89}", lines in select(vec![(88, 44), (72, 36), (90, 30)]),
         odd in proptest::option::of((0usize..90, any::<char>())),
     ) {
-        let mut signs: Vec<char> = format!("{code}{text}").chars().take(lines.0).collect();
+        let mut characters: Vec<char> = format!("{code}{text}").chars().take(lines.0).collect();
         if let Some((at, c)) = odd {
-            let at = at % signs.len();
-            signs[at] = c;
+            let at = at % characters.len();
+            characters[at] = c;
         }
-        let zone: Vec<String> = signs.chunks(lines.1).map(|line| line.iter().collect()).collect();
+        let zone: Vec<String> = characters.chunks(lines.1).map(|line| line.iter().collect()).collect();
         for text in [zone.concat(), zone.join("\n")] {
             if let Ok(mrz) = read(&text, NOW) {
                 prop_assert!(mrz.checks.len() <= 10);
@@ -210,17 +210,17 @@ proptest! {
 
     #[test]
     fn one_changed_character_never_gives_another_date_of_birth(
-        number in 0usize..5, at in 0usize..90, sign in "[A-Z0-9<]",
+        number in 0usize..5, at in 0usize..90, character in "[A-Z0-9<]",
     ) {
         let (text, _) = SPECIMENS[number];
-        let right = zone(text);
+        let original = zone(text);
         let at = at % text.len();
         prop_assume!(text.as_bytes()[at] != b'\n');
-        let changed = format!("{}{sign}{}", &text[..at], &text[at + 1..]);
-        if let Ok(mrz) = read(&changed, NOW) && mrz.birth_date.is_some() && mrz.birth_date != right.birth_date {
+        let changed = format!("{}{character}{}", &text[..at], &text[at + 1..]);
+        if let Ok(mrz) = read(&changed, NOW) && mrz.birth_date.is_some() && mrz.birth_date != original.birth_date {
             // Check digits work modulo ten, so only a character with the same value as the original passes.
-            let value = |sign: u8| match sign { b'0'..=b'9' => sign - b'0', b'<' => 0, other => (other - b'A' + 10) % 10 };
-            prop_assert_eq!(value(sign.as_bytes()[0]), value(text.as_bytes()[at]), "{}", changed);
+            let value = |character: u8| match character { b'0'..=b'9' => character - b'0', b'<' => 0, other => (other - b'A' + 10) % 10 };
+            prop_assert_eq!(value(character.as_bytes()[0]), value(text.as_bytes()[at]), "{}", changed);
         }
     }
 }

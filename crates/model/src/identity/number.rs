@@ -103,8 +103,8 @@ impl Number {
         let written = normalise_number(text);
         let named = jurisdiction.and_then(PlateState::named);
         // A country does not contradict one of its own states that is embedded in the text.
-        let apart = set_apart(text).filter(|(state, _)| named.as_ref().is_none_or(|named| !named.contradicts(state)));
-        let (state, bare) = match (named, apart) {
+        let embedded = split_off_state(text).filter(|(state, _)| named.as_ref().is_none_or(|named| !named.contradicts(state)));
+        let (state, bare) = match (named, embedded) {
             (_, Some((state, rest))) => (Some(state), Some(rest)),
             (Some(state), None) => {
                 let code = state.code();
@@ -171,22 +171,22 @@ impl Number {
 
     /// Compares a record's number with this one. Returns `None` if they share no key, or if plates from different
     /// states only look alike. A wallet address matches exactly or not at all.
-    pub fn likeness(&self, held: &Self) -> Option<Likeness> {
-        if self.kind != held.kind || self.written.is_empty() {
+    pub fn likeness(&self, listed_number: &Self) -> Option<Likeness> {
+        if self.kind != listed_number.kind || self.written.is_empty() {
             return None;
         }
-        if let Some(listed) = held.verbatim.as_deref().filter(|text| wallet::is_address(text)) {
-            let queried = self.verbatim.as_deref().filter(|_| self.written == held.written)?;
+        if let Some(listed) = listed_number.verbatim.as_deref().filter(|text| wallet::is_address(text)) {
+            let queried = self.verbatim.as_deref().filter(|_| self.written == listed_number.written)?;
             return wallet::matches(queried, listed).then_some(Likeness::Same);
         }
-        if self.written == held.written {
+        if self.written == listed_number.written {
             return Some(Likeness::Same);
         }
-        if self.with_other_zeros().any(|text| text == held.written) {
+        if self.with_other_zeros().any(|text| text == listed_number.written) {
             return Some(Likeness::LeadingZeros);
         }
-        let (queried, other) = (self.writings(), held.writings());
-        let states = self.state.as_ref().zip(held.state.as_ref());
+        let (queried, other) = (self.writings(), listed_number.writings());
+        let states = self.state.as_ref().zip(listed_number.state.as_ref());
         let contradict = states.is_some_and(|(one, two)| one.contradicts(two));
         if queried.iter().any(|text| other.contains(text)) {
             return Some(match (self.kind, states) {
@@ -197,7 +197,7 @@ impl Number {
             });
         }
         // A state that was only inferred from the query text must not reject a match of the whole text.
-        if contradict && !(is_long(&self.written) && folded(&self.written) == folded(&held.written)) {
+        if contradict && !(is_long(&self.written) && folded(&self.written) == folded(&listed_number.written)) {
             return None;
         }
         let pairs = queried.iter().flat_map(|one| other.iter().map(move |two| (one, two)));
@@ -231,7 +231,7 @@ pub fn plate_with_state(text: &str) -> String {
 }
 
 /// Splits off a leading or trailing state that is separated from the plate by a blank or punctuation.
-fn set_apart(text: &str) -> Option<(PlateState, String)> {
+fn split_off_state(text: &str) -> Option<(PlateState, String)> {
     let text: String =
         if text.is_ascii() { text.to_ascii_uppercase() } else { text.nfkc().flat_map(char::to_uppercase).collect() };
     let parts: Vec<&str> = text.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty()).collect();

@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_issuers_dates_and_other_digits_are_undone() {
+    fn labels_issuers_and_dates_are_stripped_and_foreign_digits_converted() {
         for (text, expected) in [
             ("A٢٧٧١٠٥٨٣", "A27710583"),
             ("۰۰۷۴۴۱۲۹۶۵", "0074412965"),

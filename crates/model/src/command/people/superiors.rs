@@ -15,13 +15,13 @@ use crate::storage::view::View;
 /// officer freezes the account's grants until the new one affirms them.
 pub fn set(view: &dyn View, actor: &Actor, before: &Profile, superiors: &Superiors) -> Step<Profile> {
     actor.require_other_user(&before.user)?;
-    let own = agency(view, &before.agency)?;
-    if !actor.is_national_for(&own) {
+    let account_agency = agency(view, &before.agency)?;
+    if !actor.is_national_for(&account_agency) {
         let text = "who stands above an account is set by a national control officer";
         return Err(denied(RefusalCode::NotEntitled, Denial::Delegation, text));
     }
     let officer = Some(&superiors.control_officer);
-    request::superiors(view, &own, &before.user, officer, &superiors.supervisors)?;
+    request::superiors(view, &account_agency, &before.user, officer, &superiors.supervisors)?;
     let mut after = before.clone();
     after.supervisors = superiors.supervisors.clone();
     if before.control_officer.as_ref() != officer {

@@ -45,36 +45,36 @@ pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profi
     let AccountState::Suspended(suspension) = &before.state else {
         return Err(rejected(RefusalCode::WrongState, "the account is not suspended"));
     };
-    let own = &actor.profile.user;
-    let is_either = view.state().is_small_team_administrator(own)?;
+    let caller = &actor.profile.user;
+    let has_both_capacities = view.state().is_small_team_administrator(caller)?;
     let capacity = match actor.profile.category {
-        Category::ControlOfficer if before.control_officer.as_ref() == Some(own) => Capacity::ControlOfficer,
-        Category::Supervisor if before.supervisors.contains(own) => Capacity::Supervisor,
-        _ if is_either => Capacity::Supervisor,
+        Category::ControlOfficer if before.control_officer.as_ref() == Some(caller) => Capacity::ControlOfficer,
+        Category::Supervisor if before.supervisors.contains(caller) => Capacity::Supervisor,
+        _ if has_both_capacities => Capacity::Supervisor,
         _ => {
             let text = "a suspension is lifted by the account's control officer and one of its supervisors";
             return Err(denied(RefusalCode::NotEntitled, Denial::Approval, text));
         }
     };
-    let first_is_either = match &suspension.agreed {
+    let first_has_both_capacities = match &suspension.agreed {
         Some((first, _)) => {
             view.state().is_small_team_administrator(first)? && existing_account(view, first)?.is_active()
         }
         None => false,
     };
     // The agreement of someone who is no longer a superior does not count.
-    let still = |(first, capacity): &&(UserId, Capacity)| match capacity {
-        _ if first_is_either => true,
+    let still_counts = |(first, capacity): &&(UserId, Capacity)| match capacity {
+        _ if first_has_both_capacities => true,
         Capacity::ControlOfficer => before.control_officer.as_ref() == Some(first),
         Capacity::Supervisor => before.supervisors.contains(first),
     };
-    let state = match suspension.agreed.as_ref().filter(still) {
-        Some((first, _)) if first == own => {
+    let state = match suspension.agreed.as_ref().filter(still_counts) {
+        Some((first, _)) if first == caller => {
             return Err(denied(RefusalCode::SeparationOfDuties, Denial::Duty, "the other of the two must agree now"));
         }
         // Two supervisors are not enough: the control officer is one of the two.
-        Some((_, before)) if *before != capacity || is_either || first_is_either => AccountState::Active(actor.stamp()),
-        _ => AccountState::Suspended(Suspension { agreed: Some((own.clone(), capacity)), ..suspension.clone() }),
+        Some((_, first_capacity)) if *first_capacity != capacity || has_both_capacities || first_has_both_capacities => AccountState::Active(actor.stamp()),
+        _ => AccountState::Suspended(Suspension { agreed: Some((caller.clone(), capacity)), ..suspension.clone() }),
     };
     Ok(Profile { state, ..before.clone() })
 }

@@ -55,8 +55,8 @@ fn r23_denials_on_many_nodes_are_one_count_and_suspend_in_the_same_apply() {
     assert_eq!((account.epoch, account.version), (1, 2));
     assert_eq!(world.floors().len(), 3);
     // The suspension's event is attributed to the suspended user, and has the id of the event that counted the denials.
-    let told = world.outbox();
-    let [.., counted, suspended] = told.as_slice() else { panic!("{told:?}") };
+    let events = world.outbox();
+    let [.., counted, suspended] = events.as_slice() else { panic!("{events:?}") };
     assert_eq!(
         (counted.header.kind(), counted.header.changes.len()),
         (Some(EventKind::Create), 0),
@@ -150,7 +150,7 @@ fn r23_no_category_can_lift_its_own_suspension() {
 }
 
 #[test]
-fn suspending_again_takes_back_what_was_agreed_on() {
+fn suspending_again_cancels_an_agreement_to_reinstate() {
     let mut world = World::with_people();
     done(world.change("sco", "officer", UserChange::Suspend(Cause::ControlOfficer)));
     done(world.change("boss", "officer", UserChange::Reinstate(())));
@@ -175,7 +175,7 @@ fn r23_the_agreement_of_a_former_superior_does_not_count() {
 }
 
 #[test]
-fn a_suspension_is_for_the_control_officer_above_and_for_opr() {
+fn only_a_superior_control_officer_or_opr_may_suspend() {
     let mut world = World::with_people();
     let sco = UserChange::Suspend(Cause::ControlOfficer);
     assert_eq!(rule(&world.change("sco", "desk", sco.clone())), "not-entitled R21 DELEG");
@@ -223,7 +223,7 @@ fn a_decision_below_any_floor_is_refused_and_the_request_can_be_retried() {
 }
 
 #[test]
-fn a_floor_of_somebody_else_stops_nobody_and_a_floor_never_falls() {
+fn a_revocation_floor_affects_only_its_own_party_and_never_falls() {
     let mut world = World::default();
     let other = Party::User(user("CBP"));
     floors(&mut world, 1, &[(other, 9), (Party::User(user("officer")), 3), (Party::User(user("officer")), 2)]);
@@ -288,9 +288,9 @@ fn the_ceremony_makes_the_founders_once_and_they_can_work() {
     let first = world.apply(&envelope);
     done(first.clone());
     assert_eq!(world.apply(&envelope), first, "a retry is answered");
-    let told = world.outbox();
-    assert_eq!((told.len(), told[0].header.changes.len()), (1, 6));
-    assert_eq!(told[0].header.verdict(), Some(Verdict::Changed));
+    let events = world.outbox();
+    assert_eq!((events.len(), events[0].header.changes.len()), (1, 6));
+    assert_eq!(events[0].header.verdict(), Some(Verdict::Changed));
     done(super::standing_test::request(&mut world, "boss", super::standing_test::draft("new", "CBP")));
     let again = world.envelope(Command::Bootstrap(command));
     assert_eq!(code(&world.apply(&again)), Some(RefusalCode::AlreadyInitialised));

@@ -1,7 +1,7 @@
 //! A small set of users for tests of the access rules.
 //!
 //! CBP operates the system: `root` and `second` are its national control officers, `sco` manages its accounts, `boss`
-//! and `chief` supervise, and `desk`, `privacy` and `head` administer. `officer` is an account of `sco`. FBI is outside
+//! and `chief` supervise, and `desk`, `privacy` and `head` administer. `sco` controls `officer`. FBI is outside
 //! the department: its control officer is `fsco`, and its agent is `agent`.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -195,10 +195,10 @@ impl World {
         self.apply(&envelope)
     }
 
-    /// Asks for a change of an account at its newest version.
-    pub fn change(&mut self, who: &str, whom: &str, change: UserChange) -> Outcome {
-        let expected_version = self.all(PROFILES).get(&user(whom)).map_or(0, |profile| profile.version);
-        let command = ChangeUser { user: user(whom), change, expected_version, event: event() };
+    /// Sends, as `who`, a change to the current version of the account `target`.
+    pub fn change(&mut self, who: &str, target: &str, change: UserChange) -> Outcome {
+        let expected_version = self.all(PROFILES).get(&user(target)).map_or(0, |profile| profile.version);
+        let command = ChangeUser { user: user(target), change, expected_version, event: event() };
         self.ask(who, Command::ChangeUser(command))
     }
 }

@@ -107,7 +107,7 @@ pub fn propose(view: &dyn View, context: Context, envelope: &Envelope, command: 
     let Propose { bundle, personal, signing, event } = command;
     let (id, now) = (id_of(envelope.request), context.time);
     let digest = request_digest(&(bundle, personal.iter().map(|it| it.content).collect::<Vec<_>>()))?;
-    once(view, context, envelope, (id, digest), event, || {
+    decide_once(view, context, envelope, (id, digest), event, || {
         let proposer = account_of(view, envelope)?;
         bundle.validate()?;
         let mut signer = signer(view, &proposer, signing, now)?;
@@ -152,7 +152,7 @@ pub fn propose(view: &dyn View, context: Context, envelope: &Envelope, command: 
 pub fn approve(view: &dyn View, context: Context, envelope: &Envelope, command: &ApproveProposal) -> Read<Effects> {
     let ApproveProposal { id, text, signing, event } = command;
     let now = context.time;
-    once(view, context, envelope, (*id, request_digest(text)?), event, || {
+    decide_once(view, context, envelope, (*id, request_digest(text)?), event, || {
         let approver = account_of(view, envelope)?;
         let mut proposal = open(view, *id, &approver, &signing.functions, now)?;
         if *text != Act::proposal_text(&proposal, view.level()?) {
@@ -179,7 +179,7 @@ pub fn approve(view: &dyn View, context: Context, envelope: &Envelope, command: 
 pub fn close(view: &dyn View, context: Context, envelope: &Envelope, command: &CloseProposal) -> Read<Effects> {
     let CloseProposal { id, withdraws, reason, functions, event } = command;
     let now = context.time;
-    once(view, context, envelope, (*id, request_digest(&(withdraws, reason))?), event, || {
+    decide_once(view, context, envelope, (*id, request_digest(&(withdraws, reason))?), event, || {
         let caller = account_of(view, envelope)?;
         let mut proposal = open(view, *id, &caller, functions, now)?;
         reason.iter().try_for_each(|it| text("reason", it, AUTHORITY_CHARS_MAX, true))?;
@@ -202,7 +202,7 @@ pub fn close(view: &dyn View, context: Context, envelope: &Envelope, command: &C
 
 /// Decides a change once per request, as `common::change_directory` does. It also posts the audit events of the
 /// proposal's steps, which are attributed to their signers.
-fn once(
+fn decide_once(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,

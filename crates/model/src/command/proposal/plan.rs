@@ -122,7 +122,7 @@ impl By {
 /// The steps in their order, given the present state.
 pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Task<'a>>> {
     let proposer = &proposal.proposed.by;
-    let own = || By::only(proposer);
+    let by_proposer = || By::only(proposer);
     let Team { administrators, small_team, .. } = view.state().team()?;
     let other_administrator = By::except(administrators.clone(), proposer);
     let steps = match &proposal.bundle {
@@ -137,7 +137,7 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
             let mut steps = of_account(&it.successor, proposer, &other_administrator);
             steps.retain(|(_, action)| !matches!(action, Action::Appoint(_)));
             steps.extend([
-                (own(), Action::SigningKey(&it.successor.user, &it.key)),
+                (by_proposer(), Action::SigningKey(&it.successor.user, &it.key)),
                 (other_administrator, Action::Replace(it)),
                 (By::except(administrators, &it.leaving), Action::Retire(&it.leaving)),
             ]);
@@ -146,9 +146,9 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
         Bundle::Partner(partner) => of_partner(view, partner, proposer)?,
         Bundle::SigningKey((user, key)) => {
             let holder = existing_account(view, user)?;
-            let mut above = common::agency(view, &holder.agency)?.national;
-            above.extend(holder.control_officer.into_iter().chain(administrators.iter().cloned()));
-            let mut steps = vec![(By::except(above, user), Action::SigningKey(user, key))];
+            let mut superiors = common::agency(view, &holder.agency)?.national;
+            superiors.extend(holder.control_officer.into_iter().chain(administrators.iter().cloned()));
+            let mut steps = vec![(By::except(superiors, user), Action::SigningKey(user, key))];
             // A second administrator must agree, because the one who made the holder's invitation could have used it to
             // sign in as the holder.
             if small_team && administrators.iter().filter(|it| *it != user).count() >= 2 {
@@ -157,7 +157,7 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
             steps
         }
         Bundle::Invitation((user, digest)) => {
-            let mut steps = vec![(own(), Action::Invite(user, digest))];
+            let mut steps = vec![(by_proposer(), Action::Invite(user, digest))];
             // Another administrator must agree, as in `team::consent`. Otherwise one administrator could reset
             // another's password, sign in as them, and so pass every two-person rule alone.
             if small_team && (administrators.contains(proposer) || administrators.contains(user)) {
@@ -180,18 +180,18 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
                     "one of the two people whom it names proposes a delegation",
                 ));
             }
-            vec![(own(), Action::Agree), (By::except(users.iter().cloned().collect(), proposer), Action::Delegate)]
+            vec![(by_proposer(), Action::Agree), (By::except(users.iter().cloned().collect(), proposer), Action::Delegate)]
         }
         Bundle::Profile(on) => {
             let national = common::agency(view, &existing_account(view, proposer)?.agency)?.national;
-            vec![(own(), Action::Agree), (By::except(national, proposer), Action::SetProfile(*on))]
+            vec![(by_proposer(), Action::Agree), (By::except(national, proposer), Action::SetProfile(*on))]
         }
         Bundle::Passkeys(required) => {
             let national = common::agency(view, &existing_account(view, proposer)?.agency)?.national;
-            vec![(own(), Action::Agree), (By::except(national, proposer), Action::RequirePasskeys(*required))]
+            vec![(by_proposer(), Action::Agree), (By::except(national, proposer), Action::RequirePasskeys(*required))]
         }
         Bundle::TrustRoots(roots) => {
-            vec![(own(), Action::VouchForRoots), (By::Operator, Action::TrustRoots(roots, proposal.proposed.at))]
+            vec![(by_proposer(), Action::VouchForRoots), (By::Operator, Action::TrustRoots(roots, proposal.proposed.at))]
         }
         Bundle::Change(change) => vec![(waiting::approvers(view, proposer, change)?, Action::Release(change))],
     };
@@ -201,10 +201,10 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
 /// Who may be the second person of a reset: any control officer but the proposer and the account's holder. The holder
 /// would be approving an invitation to their own account that another person has made.
 fn second_for_reset(view: &dyn View, proposer: &UserId, user: &UserId) -> Step<By> {
-    let (holder, own) =
+    let (holder, proposer_agency) =
         (existing_account(view, user)?, common::agency(view, &existing_account(view, proposer)?.agency)?);
     let except = vec![proposer.clone(), user.clone()];
-    if own.operator && own.is_national(user) && own.national.iter().all(|it| except.contains(it)) && user != proposer {
+    if proposer_agency.operator && proposer_agency.is_national(user) && proposer_agency.national.iter().all(|it| except.contains(it)) && user != proposer {
         let text = "no other national control officer can approve it; ask the holder to propose their own invitation";
         return Err(rejected(RefusalCode::SecondPerson, text));
     }
@@ -213,9 +213,9 @@ fn second_for_reset(view: &dyn View, proposer: &UserId, user: &UserId) -> Step<B
 
 fn of_account<'a>(account: &'a Account, proposer: &UserId, other_administrator: &By) -> Vec<(By, Action<'a>)> {
     let Account { user, eligibility, .. } = account;
-    let (own, officer) = (|| By::only(proposer), || By::only(&account.control_officer));
-    let mut steps = vec![(own(), Action::Request(account))];
-    steps.extend(account.justification.as_deref().map(|need| (own(), Action::Justify(user, need))));
+    let (by_proposer, officer) = (|| By::only(proposer), || By::only(&account.control_officer));
+    let mut steps = vec![(by_proposer(), Action::Request(account))];
+    steps.extend(account.justification.as_deref().map(|need| (by_proposer(), Action::Justify(user, need))));
     steps.push((By::Operator, Action::Investigation(account)));
     for (course, passed) in [(CourseKind::Awareness, eligibility.course), (CourseKind::Ncic, eligibility.ncic)] {
         steps.extend(passed.map(|when| (By::Operator, Action::Passed(user, course, when))));
@@ -224,10 +224,10 @@ fn of_account<'a>(account: &'a Account, proposer: &UserId, other_administrator: 
     steps.extend(account.built_in_role.map(|role| (officer(), Action::GrantBuiltIn(user, role))));
     steps.extend(account.roles.iter().map(|role| (officer(), Action::Grant(user, role))));
     if account.built_in_role == Some(BuiltInRole::Administrator) {
-        steps.extend([(own(), Action::Agree), (other_administrator.clone(), Action::Appoint(user))]);
+        steps.extend([(by_proposer(), Action::Agree), (other_administrator.clone(), Action::Appoint(user))]);
     }
     // The proposer knows the invitation's secret, and so must be somebody who may issue it.
-    steps.extend(account.invitation.as_ref().map(|digest| (own(), Action::Invite(user, digest))));
+    steps.extend(account.invitation.as_ref().map(|digest| (by_proposer(), Action::Invite(user, digest))));
     steps
 }
 
@@ -400,7 +400,7 @@ impl Action<'_> {
             }
             Self::ConfirmInterface(declaration) => {
                 let done = declare::put_as(view, actor, declaration, 1)?;
-                // If the first person's step no longer counts, the rule stores a new proposal instead of approving.
+                // If the first person's declaration no longer counts, `put_as` stores a new one instead of approving.
                 match done.changed.change {
                     Some(ChangeKind::Approved) => Ok(done),
                     _ => Err(rejected(RefusalCode::SecondPerson, "two people must agree to an interface")),

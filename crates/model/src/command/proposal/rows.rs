@@ -26,7 +26,7 @@ fn index_key(proposal: &Proposal) -> (UnixMillis, RecordId, UserId) {
     (proposal.expires, proposal.id, proposal.proposed.by.clone())
 }
 
-/// The users for whom a proposal has rows.
+/// The users whose ids a proposal reserves with a row in `PROPOSED_USERS`.
 fn reserved(proposal: &Proposal) -> Vec<&UserId> {
     match &proposal.bundle {
         Bundle::Replacement(it) => vec![&it.successor.user],
@@ -35,7 +35,7 @@ fn reserved(proposal: &Proposal) -> Vec<&UserId> {
     }
 }
 
-/// The rows of a new proposal's users.
+/// The `PROPOSED_USERS` rows that reserve a new proposal's user ids, and hold their invitations and personal data.
 pub(super) fn users(proposal: &Proposal, personal: &[SealedPersonal]) -> Read<Vec<Write>> {
     let row = |user: &UserId, invitation: Option<Hash>, personal: Option<Sealed>| {
         let (proposal, expires) = (proposal.id, proposal.expires);
@@ -106,9 +106,9 @@ pub(super) fn prepare_insert(view: &dyn View, new: &Proposal) -> Step<Vec<Write>
         }
     }
     let all = view.state().proposals()?;
-    let own: Vec<RecordId> =
+    let open_by_proposer: Vec<RecordId> =
         all.iter().filter(|it| it.proposer == *proposer && it.is_open(now)).map(|it| it.id).collect();
-    if own.len() >= OPEN_PER_PERSON_MAX {
+    if open_by_proposer.len() >= OPEN_PER_PERSON_MAX {
         let text = format!("you have {OPEN_PER_PERSON_MAX} open proposals; have some approved, or withdraw them");
         return Err(rejected(RefusalCode::WrongState, text));
     }
@@ -122,7 +122,7 @@ pub(super) fn prepare_insert(view: &dyn View, new: &Proposal) -> Step<Vec<Write>
     }
     // Any user may propose a signing key, so limit each to one open proposal of this kind: withdraw their earlier ones.
     if matches!(new.bundle, Bundle::SigningKey(_)) {
-        for id in &own {
+        for id in &open_by_proposer {
             if let Some(mut earlier) = PROPOSALS.read(view, id)?.filter(|it| matches!(it.bundle, Bundle::SigningKey(_)))
             {
                 earlier.closed = Some(Closed { ending: Ending::Withdrawn, stamp: new.proposed.clone(), reason: None });

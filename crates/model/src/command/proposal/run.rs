@@ -264,8 +264,8 @@ impl Run {
 
     fn credit(&mut self, user: &UserId, action: &Action<'_>, done: &Done) {
         self.acted.insert(user.clone());
-        let own = done.changed.change.map(|kind| ChangedRecord::new(done.changed.id, done.changed.version, kind));
-        let changes: Vec<ChangedRecord> = own.into_iter().chain(done.also.iter().cloned()).collect();
+        let main_change = done.changed.change.map(|kind| ChangedRecord::new(done.changed.id, done.changed.version, kind));
+        let changes: Vec<ChangedRecord> = main_change.into_iter().chain(done.also.iter().cloned()).collect();
         let (function, kind) = (action.function(), action.event_kind());
         match self.taken.iter().position(|it| it.user == *user && it.function == function && it.kind == kind) {
             Some(at) => self.taken[at].changes.extend(changes),

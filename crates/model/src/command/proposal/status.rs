@@ -66,11 +66,11 @@ pub fn status(
         Err(Stop::Refused(refusal, _)) => (Vec::new(), Some(refusal.text)),
         Err(Stop::View(error)) => return Err(error),
     };
-    let own = Signed { user: &person.user, at: time, functions };
+    let trial_signature = Signed { user: &person.user, at: time, functions };
     // If the person has already signed with the same functions, signing again cannot advance the proposal, so the trial
     // run with their signature is skipped.
-    let is_repeat = !needs.is_empty() && signed.iter().any(|it| it.user == own.user && it.functions == functions);
-    let approved = if is_repeat { None } else { allowed(with_signature(view, context, proposal, own))?.flatten() };
+    let is_repeat = !needs.is_empty() && signed.iter().any(|it| it.user == trial_signature.user && it.functions == functions);
+    let approved = if is_repeat { None } else { allowed(with_signature(view, context, proposal, trial_signature))?.flatten() };
     let is_proposer = proposal.proposed.by == person.user;
     let users = proposal.signers.iter().map(|it| &it.user);
     Ok(Some(Status {

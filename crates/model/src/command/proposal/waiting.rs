@@ -48,11 +48,11 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
     }
     // Only a node without authentication lets in a caller of an unknown agency, and it has nobody who could approve.
     let Some(agency) = AGENCIES.read(view, &caller.agency)? else { return Ok(None) };
-    let is_shared = matches!(
+    let affects_all_ports = matches!(
         envelope.command,
         Command::PutPolicies(_) | Command::PutTable(_) | Command::Later(Later::ChangeEntryRules(_))
     );
-    if is_shared && !agency.operator {
+    if affects_all_ports && !agency.operator {
         let text = "every port uses this, so only the operating agency changes it";
         return Err(denied(RefusalCode::NotEntitled, Denial::Approval, text));
     }
@@ -68,17 +68,17 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
         return Err(rejected(RefusalCode::SeparationOfDuties, text));
     }
     let (bundle, stamp) = (Bundle::Change(Box::new(change)), Stamp { by: caller.user.clone(), at: now });
-    let mut own = None;
-    for mut same in open(view, now)?.into_iter().filter(|it| it.bundle == bundle) {
+    let mut callers_proposal = None;
+    for mut same in open_change_proposals(view, now)?.into_iter().filter(|it| it.bundle == bundle) {
         if same.proposed.by == caller.user {
-            own = Some(same.id);
+            callers_proposal = Some(same.id);
         } else if PROFILES.read(view, &same.proposed.by)?.is_some_and(|first| first.is_active()) {
             same.closed = Some(Closed { ending: Ending::Approved, stamp, reason: None });
             same.version += 1;
             return Ok(Some(Gated { refusal: None, writes: rows::put(&same)? }));
         }
     }
-    if let Some(id) = own {
+    if let Some(id) = callers_proposal {
         return Ok(Some(waits(id, Vec::new())));
     }
     let id = id_of(envelope.request);
@@ -99,12 +99,12 @@ fn waits(id: RecordId, writes: Vec<Write>) -> Gated {
     Gated { refusal: Some(Refusal::new(RefusalCode::SecondPerson, text)), writes }
 }
 
-fn open(view: &dyn View, now: UnixMillis) -> Step<Vec<Proposal>> {
-    let mut open = Vec::new();
+fn open_change_proposals(view: &dyn View, now: UnixMillis) -> Step<Vec<Proposal>> {
+    let mut proposals = Vec::new();
     for row in view.state().proposals()?.into_iter().filter(|row| row.is_open(now)) {
-        open.extend(PROPOSALS.read(view, &row.id)?.filter(|it| matches!(it.bundle, Bundle::Change(_))));
+        proposals.extend(PROPOSALS.read(view, &row.id)?.filter(|it| matches!(it.bundle, Bundle::Change(_))));
     }
-    Ok(open)
+    Ok(proposals)
 }
 
 /// The change that a command asks for, if it must wait.
@@ -178,7 +178,7 @@ pub(in crate::command) fn is_guarded(view: &dyn View, now: UnixMillis, who: &Use
     if !view.level()?.has(Feature::TwoPersonAccess) {
         return Ok(false);
     }
-    let is_awaited = open(view, now)?.iter().any(|it| it.bundle.users().contains(&account));
+    let is_awaited = open_change_proposals(view, now)?.iter().any(|it| it.bundle.users().contains(&account));
     Ok(is_awaited || completes_two_person_rule(view, now, who, granted(view, now, account)?)?)
 }
 

@@ -235,16 +235,16 @@ fn nobody_alone_makes_an_account_a_second_person() {
 }
 
 #[test]
-fn an_account_that_only_asks_takes_two_from_whoever_could_approve_its_requests() {
+fn granting_a_requesters_function_takes_two_if_the_granter_could_approve_its_requests() {
     let mut office = office(false);
-    let asking = || UserChange::Grant(Grant::Function(Function::ListImport));
-    assert_eq!(office.change("ann", "lee", asking()), Some(SecondPerson));
+    let grant_import = || UserChange::Grant(Grant::Function(Function::ListImport));
+    assert_eq!(office.change("ann", "lee", grant_import()), Some(SecondPerson));
     let granted = by("ann", office.world.time);
     office.world.edit("ann", |ann| {
         ann.roles.clear();
         ann.functions = [Function::FunctionGrant, Function::ListImport].map(|it| (it, granted.clone())).into();
     });
-    assert_eq!(office.change("ann", "lee", asking()), None);
+    assert_eq!(office.change("ann", "lee", grant_import()), None);
 }
 
 #[test]
@@ -268,15 +268,15 @@ fn in_the_standard_profile_nobody_alone_takes_over_an_approver() {
         lee.frozen = true;
     });
     let keys = office.world.all(SIGNING_KEYS);
-    for whom in ["ann", "bob", "sco", "lee"] {
+    for holder in ["ann", "bob", "sco", "lee"] {
         for change in [UserChange::Enrol([1; 32]), UserChange::SigningKey(public_key("mine"))] {
             for _ in 0..2 {
-                assert_eq!(office.change("ann", whom, change.clone()), Some(SecondPerson), "{whom}");
+                assert_eq!(office.change("ann", holder, change.clone()), Some(SecondPerson), "{holder}");
             }
         }
     }
-    let invite = |whom| {
-        let bundle = crate::access::proposal::Bundle::Invitation((user(whom), [2; 32]));
+    let invite = |holder| {
+        let bundle = crate::access::proposal::Bundle::Invitation((user(holder), [2; 32]));
         Later::Propose(Box::new(Propose { bundle, personal: Vec::new(), signing: signing(), event: event() })).into()
     };
     assert_eq!(office.send("ann", invite("bob")), Some(SecondPerson));

@@ -99,7 +99,8 @@ fn carry_record(view: &dyn View, record: StoredRecord) -> Read<Vec<Write>> {
     Ok(writes)
 }
 
-/// The change of a carried record's source mark. Without a mark, no later import would remove the record.
+/// Adds or deletes a copied record's source mark, the row that ties it to the list it was imported from. Without a
+/// mark, no later import would remove the record.
 pub(super) fn source_mark(view: &dyn View, header: &RecordHeader) -> Read<Option<Write>> {
     let Some(list) = header.source.as_ref().map(|source| source.list.clone()) else { return Ok(None) };
     if header.state != RecordState::Active {
@@ -113,12 +114,12 @@ pub(super) fn source_mark(view: &dyn View, header: &RecordHeader) -> Read<Option
 /// Applies the next entry of the group's retention ledger. It keeps its number, by which backups copy the ledger.
 pub fn replay_ledger(view: &dyn View, group: GroupId, slots: &SlotSet, entry: &LedgerEntry) -> Read<Vec<Write>> {
     // The ledger of `records-0` also has the facts of removed groups.
-    let is_own = |fact: &&Fact| match fact {
+    let belongs_to_group = |fact: &&Fact| match fact {
         Fact::Purged((id, _)) | Fact::Holds((id, _)) => slots.contains(id.slot()),
         Fact::Tally(((_, counted_by, _), _)) => *counted_by == group,
         _ => false,
     };
-    let (mut writes, _) = replay(view, &Vec::from_iter(entry.0.iter().filter(is_own)))?;
+    let (mut writes, _) = replay(view, &Vec::from_iter(entry.0.iter().filter(belongs_to_group)))?;
     writes.push(LEDGER.put(&(view.state().ledger_length().map_err(unreadable)? + 1), entry)?);
     Ok(writes)
 }
@@ -132,7 +133,7 @@ pub struct Sent {
 }
 
 impl Sent {
-    /// Reads it, given the lane's last sequence number.
+    /// Reads a queue's progress from the outbox. `posted` is the queue's last sequence number.
     pub fn of(state: &State<'_>, lane: Lane, posted: u64) -> Result<Self> {
         let oldest = OUTBOX.under(state, &(lane.from, lane.to)).keys(1, |key| key.2)?.pop();
         Ok(Self { settled: oldest.map_or(posted, |oldest| oldest.saturating_sub(1)), has_more: oldest.is_some() })
@@ -168,8 +169,8 @@ pub struct Surroundings {
 }
 
 impl Surroundings {
-    /// Whether one end of a lane is in a group that was asked. The directory sends under a pseudo slot number of at
-    /// least `SLOTS`.
+    /// Whether one end of a queue is in a group whose queues were read. The directory sends under a pseudo slot number
+    /// of at least `SLOTS`.
     fn was_queried(&self, end: Destination) -> bool {
         match end {
             Destination::Group(group) => self.asked.contains(&group),
@@ -180,16 +181,16 @@ impl Surroundings {
 }
 
 /// The last writes, which must be stored together with the first position of the new log.
-pub fn resume(view: &dyn View, group: GroupId, first: u64, around: &Surroundings) -> Read<Vec<Write>> {
-    let (state, slots) = (view.state(), owned(&around.holdings, group));
-    let mut writes = vec![LEVEL.put(around.level.max(view.level()?))];
+pub fn resume(view: &dyn View, group: GroupId, first: u64, surroundings: &Surroundings) -> Read<Vec<Write>> {
+    let (state, slots) = (view.state(), owned(&surroundings.holdings, group));
+    let mut writes = vec![LEVEL.put(surroundings.level.max(view.level()?))];
     if SLOT_MAP.read(view, &())?.is_none() {
-        writes.push(SLOT_MAP.put(around.holdings.first.clone()));
+        writes.push(SLOT_MAP.put(surroundings.holdings.first.clone()));
     }
-    for (party, epoch) in &around.floors {
+    for (party, epoch) in &surroundings.floors {
         writes.push(FLOORS.put(party.clone(), FLOORS.read(view, party)?.max(*epoch)));
     }
-    for (sender, floor) in &around.recovered {
+    for (sender, floor) in &surroundings.recovered {
         writes.push(SENDER_FLOORS.put(sender, floor)?);
     }
     for slot in slots.iter() {
@@ -198,7 +199,7 @@ pub fn resume(view: &dyn View, group: GroupId, first: u64, around: &Surroundings
         for counter in [CHANGE_HEADS, ENTRY_VERSIONS] {
             writes.push(counter.put(&slot, &counter.read(view, &slot)?.unwrap_or(0).saturating_add(first))?);
         }
-        writes.extend(end_moves(&around.holdings, group, slot));
+        writes.extend(end_moves(&surroundings.holdings, group, slot));
     }
     // Cancel unfinished imports. The marks of entries that they had already seen may be lost, and their final sweep
     // would remove those entries.
@@ -208,8 +209,8 @@ pub fn resume(view: &dyn View, group: GroupId, first: u64, around: &Surroundings
     for number in length + 1..=length + LEDGER_MARGIN {
         writes.push(LEDGER.put(&number, &LedgerEntry(Vec::new()))?);
     }
-    writes.extend(repair_outgoing(view, &slots, around)?);
-    writes.extend(repair_incoming(view, group, &slots, around)?);
+    writes.extend(repair_outgoing(view, &slots, surroundings)?);
+    writes.extend(repair_incoming(view, group, &slots, surroundings)?);
     Ok(writes)
 }
 
@@ -229,13 +230,13 @@ fn end_moves(holdings: &Holdings, group: GroupId, slot: SlotId) -> Option<Write>
 }
 
 /// Each outgoing queue continues from its receiver's cursor.
-fn repair_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
+fn repair_outgoing(view: &dyn View, slots: &SlotSet, surroundings: &Surroundings) -> Read<Vec<Write>> {
     let (state, mut writes) = (view.state(), Vec::new());
-    let mut lanes = BTreeMap::from_iter(around.cursors.keys().map(|lane| (*lane, 0)));
+    let mut lanes = BTreeMap::from_iter(surroundings.cursors.keys().map(|lane| (*lane, 0)));
     lanes.extend(state.all_posted().map_err(unreadable)?);
-    for (lane, posted) in lanes.into_iter().filter(|(lane, _)| slots.contains(lane.from) && around.was_queried(lane.to))
+    for (lane, posted) in lanes.into_iter().filter(|(lane, _)| slots.contains(lane.from) && surroundings.was_queried(lane.to))
     {
-        let cursor = around.cursors.get(&lane).copied().unwrap_or(0);
+        let cursor = surroundings.cursors.get(&lane).copied().unwrap_or(0);
         if (Sent::of(state, lane, posted).map_err(unreadable)?.settled..=posted).contains(&cursor) {
             continue;
         }
@@ -250,15 +251,15 @@ fn repair_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> R
 
 /// Each incoming queue continues with the oldest message that its sender still has. Floor and link messages are safe to
 /// repeat.
-fn repair_incoming(view: &dyn View, group: GroupId, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
+fn repair_incoming(view: &dyn View, group: GroupId, slots: &SlotSet, surroundings: &Surroundings) -> Read<Vec<Write>> {
     let known = view.state().all_cursors().map_err(unreadable)?.into_iter().map(|(lane, _)| lane);
-    let mut lanes = BTreeSet::from_iter(known.chain(around.sent.keys().copied()));
-    lanes.retain(|lane| leads_to(*lane, group, slots) && around.was_queried(Destination::Slot(lane.from)));
-    let settled = |lane: &Lane| around.sent.get(lane).map_or(0, |it| it.settled);
+    let mut lanes = BTreeSet::from_iter(known.chain(surroundings.sent.keys().copied()));
+    lanes.retain(|lane| leads_to(*lane, group, slots) && surroundings.was_queried(Destination::Slot(lane.from)));
+    let settled = |lane: &Lane| surroundings.sent.get(lane).map_or(0, |it| it.settled);
     Ok(lanes.iter().map(|lane| CURSORS.put(*lane, settled(lane))).collect())
 }
 
-/// Whether a lane ends in a group that owns these slots.
+/// Whether a message queue is addressed to this group or to one of its slots.
 pub fn leads_to(lane: Lane, group: GroupId, slots: &SlotSet) -> bool {
     match lane.to {
         Destination::Group(to) => to == group,

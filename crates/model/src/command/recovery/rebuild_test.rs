@@ -27,12 +27,12 @@ const FIRST: u64 = 1 << 33;
 
 #[test]
 fn a_source_gets_the_lookouts_of_a_mirror_with_their_tokens_overrides_and_marks() {
-    let begun = || {
+    let initial_world = || {
         let mut world = World::default();
         let ids = [world.created("kept"), world.created("before")];
         (world, ids)
     };
-    let ((mut source, [kept, changed]), (mut ahead, _)) = (begun(), begun());
+    let ((mut source, [kept, changed]), (mut ahead, _)) = (initial_world(), initial_world());
     let (update, begin, batch) =
         (ahead.update(changed, 1, "after"), ahead.import_begin(1), ahead.import_batch(1, &[("a", "listed")]));
     let overridden = ahead.record_override(kept, 1, 1_000_000);
@@ -59,7 +59,7 @@ fn a_source_gets_the_lookouts_of_a_mirror_with_their_tokens_overrides_and_marks(
 }
 
 #[test]
-fn the_ledger_purges_again_and_keeps_its_numbers() {
+fn replaying_the_ledger_repeats_its_purges_and_keeps_its_entry_numbers() {
     let mut world = World::default();
     let id = world.created("purged");
     let tombstone = Tombstone { dataset: Dataset::Tecs, version: 2, at: world.time, listed: None };
@@ -72,8 +72,8 @@ fn the_ledger_purges_again_and_keeps_its_numbers() {
     assert!(world.all(TOKENS).is_empty() && world.all(LEDGER).into_iter().eq((1..).zip(entries)));
 }
 
-fn surroundings(own: Moved, of_other: Moved) -> Surroundings {
-    let groups = BTreeMap::from([(LOST, Arc::new(own)), (OTHER, Arc::new(of_other))]);
+fn surroundings(of_lost: Moved, of_other: Moved) -> Surroundings {
+    let groups = BTreeMap::from([(LOST, Arc::new(of_lost)), (OTHER, Arc::new(of_other))]);
     Surroundings {
         level: Level::NEWEST,
         holdings: Holdings { first: SlotMap::even(2), groups },
@@ -86,7 +86,7 @@ fn surroundings(own: Moved, of_other: Moved) -> Surroundings {
 }
 
 #[test]
-fn lanes_continue_where_the_other_groups_stand() {
+fn message_queues_resume_from_the_other_groups_positions() {
     let mut world = World::records(1, 2);
     let to_log = |slot| Lane { from: SlotId(slot), to: Destination::Group(GroupId::Audit(0)) };
     let waiting = [(1, 4), (1, 5), (3, 4), (5, 8)];
@@ -106,7 +106,7 @@ fn lanes_continue_where_the_other_groups_stand() {
     assert_eq!(outbox, [(1, 4), (1, 5), (5, 3)], "received messages are dropped, and the rest renumbered");
     assert_eq!([1, 3, 5, 7].map(|slot| world.posted(to_log(slot)).expect("reads")), [5, 9, 3, 6]);
     let cursors = [floors, link(2), link(4), link(3)].map(|lane| world.cursor(lane).expect("reads"));
-    assert_eq!(cursors, [7, 5, 0, 2], "a lane within the group stays as it is");
+    assert_eq!(cursors, [7, 5, 0, 2], "a queue within the group stays as it is");
     assert_eq!(world.all(FLOORS)[&Party::Everyone(())], 9);
     let heads = world.all(CHANGE_HEADS);
     assert!(heads.len() == 512 && heads.values().all(|head| *head > KEPT), "every feed reader must detect a gap");

@@ -65,9 +65,9 @@ pub fn fate(state: &State<'_>, offered: &RecordHeader, terms: Terms) -> storage:
     let (dataset, id, written) = (offered.dataset, offered.id, offered.updated.at);
     let current = before_expiry(state, offered, terms)?;
     let is_changed = current.as_ref().is_some_and(|it| it.updated.at >= terms.restored);
-    let is_passed =
+    let is_superseded =
         !is_changed && current.as_ref().is_some_and(|it| it.version >= offered.version && it.updated.at >= written);
-    if is_passed || state.version(dataset, id, offered.version)?.is_some_and(|it| it.header.updated == offered.updated)
+    if is_superseded || state.version(dataset, id, offered.version)?.is_some_and(|it| it.header.updated == offered.updated)
     {
         return Ok(Fate::Known);
     }
@@ -110,13 +110,13 @@ fn is_same_record(one: &RecordHeader, other: &RecordHeader) -> bool {
         && (one.kind == RecordKind::Lookout) == (other.kind == RecordKind::Lookout)
 }
 
-/// Whether an import after the restore has named a record, or has ended without it. A feed of documents may have only
+/// Whether an import after the restore has listed a record, or has ended without it. A feed of documents may have only
 /// changes, so a document's absence from the feed means nothing.
 fn is_imported_since(state: &State<'_>, header: &RecordHeader, terms: Terms) -> storage::Result<bool> {
     let Some(source) = &header.source else { return Ok(false) };
     let Some(import) = state.import(&source.list)?.filter(|it| it.begun >= terms.restored) else { return Ok(false) };
-    let is_named = SOURCE_MARKS.get(state, &(source.list.clone(), header.id))? == Some(import.import);
-    Ok(is_named || (header.kind == RecordKind::Lookout && import.ended.is_some()))
+    let is_listed = SOURCE_MARKS.get(state, &(source.list.clone(), header.id))? == Some(import.import);
+    Ok(is_listed || (header.kind == RecordKind::Lookout && import.ended.is_some()))
 }
 
 pub(crate) fn decide(view: &dyn View, context: Context, command: &TakeBack) -> Read<Effects> {

@@ -87,7 +87,7 @@ fn an_approval_outranks_the_expiry_that_its_loss_caused() {
 }
 
 #[test]
-fn a_change_is_told_to_the_owner_and_cannot_hide_the_record() {
+fn a_recovered_change_notifies_the_owner_and_cannot_hide_the_record() {
     let (mut lost, mut restored, id, terms) = backed_up();
     lost.removed_by_two(id);
     let removed = newest(&lost, id);

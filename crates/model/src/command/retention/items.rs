@@ -138,7 +138,7 @@ pub fn expire(view: &dyn View, context: Context, envelope: &Envelope, command: &
     done(writes)
 }
 
-/// When any entry of an item was last written, such as a letter's mark for replay. None if its head is gone.
+/// When any entry of an item was last written, such as a dead letter's replay flag. None if its head is gone.
 fn last_change(view: &dyn View, ids: &[EntryId]) -> Read<Option<UnixMillis>> {
     let mut last = None;
     for id in ids {

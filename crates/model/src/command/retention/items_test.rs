@@ -78,7 +78,7 @@ fn a_held_message_is_neither_deleted_nor_expired_until_two_people_release_it() {
 }
 
 #[test]
-fn letters_and_jobs_go_on_the_day_after_their_term_by_a_majority_of_clocks() {
+fn dead_letters_and_jobs_expire_on_the_day_after_their_term_by_a_majority_of_clocks() {
     let (mut world, id) = (World::default(), RecordId([2; 16]));
     write(&mut world, Action::Put((sealed("letter"), None)));
     world.set(JOBS, (Slotted(id), id), Job { updated: world.time, parts: [("summary".into(), 1)].into() });
@@ -91,7 +91,7 @@ fn letters_and_jobs_go_on_the_day_after_their_term_by_a_majority_of_clocks() {
 }
 
 #[test]
-fn a_letter_that_is_marked_just_before_it_expires_stays() {
+fn a_dead_letter_that_is_flagged_for_replay_just_before_it_expires_stays() {
     let mut world = World::default();
     write(&mut world, Action::Put((sealed("letter"), None)));
     let (late, action) = (world.time.years_later(1), Action::Put((sealed(""), None)));

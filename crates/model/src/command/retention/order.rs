@@ -83,7 +83,7 @@ crate::numbered! {
     }
 }
 
-/// The writes of an order, and the number and change that its response names.
+/// An order's writes, and what its response reports: a schedule version, purge number or key id, and the change.
 type Ordered = Step<(Vec<Write>, u64, ChangeKind)>;
 
 fn object() -> RecordId {
@@ -222,8 +222,8 @@ pub fn start_manifest_purge(
 ) -> Read<Effects> {
     let StartManifestPurge { on, by, event } = command;
     for &track in Track::ALL {
-        let overtakes = track == Track::Ordered && view.level()?.has(Feature::PurgesByGroup);
-        let last = newest_purge(view, track)?.filter(|last| !overtakes || last.stopped || last.finished.is_some());
+        let ignores_running = track == Track::Ordered && view.level()?.has(Feature::PurgesByGroup);
+        let last = newest_purge(view, track)?.filter(|last| !ignores_running || last.stopped || last.finished.is_some());
         if last.is_some_and(|last| last.scope.on >= *on && last.scope.includes(Class::Manifest)) {
             return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
         }

@@ -50,7 +50,7 @@ fn rows(world: &World) -> Vec<(u16, Section)> {
     EXPIRY.scan(world).keys(usize::MAX, |row| (row.id.slot().0, row.section)).expect("reads")
 }
 
-fn reached(world: &World, schedule: &Schedule, on: &str) -> Vec<u16> {
+fn slots_due(world: &World, schedule: &Schedule, on: &str) -> Vec<u16> {
     let reach = Reach::of(schedule, &PurgeScope { on: Day::of(at(on)), classes: Default::default() });
     let (mut slots, mut after) = (Vec::new(), None);
     loop {
@@ -95,15 +95,15 @@ fn the_index_yields_what_can_be_due_under_any_schedule_and_follows_each_version(
     store(&mut world, 6, RecordKind::EnhancedDocument, "2027-01-01");
     store(&mut world, 7, RecordKind::Seizure, "2027-01-01");
     store(&mut world, 8, RecordKind::Link, "1990-01-01");
-    assert_eq!(reached(&world, &schedule, "2027-02-28"), [6, 7]);
-    assert_eq!(reached(&world, &schedule, "2027-03-01"), [1, 2, 6, 7]);
+    assert_eq!(slots_due(&world, &schedule, "2027-02-28"), [6, 7]);
+    assert_eq!(slots_due(&world, &schedule, "2027-03-01"), [1, 2, 6, 7]);
 
     schedule.terms.insert((Class::Subject, AgencyId::new("IRS").ok()), Term { years: 5, days: 0 });
     schedule.terms.insert((Class::TravelDocument, None), Term { years: 20, days: 0 });
-    assert_eq!(reached(&world, &schedule, "2027-02-28"), [4, 5, 6, 7]);
+    assert_eq!(slots_due(&world, &schedule, "2027-02-28"), [4, 5, 6, 7]);
     let edit = Draft { kind: RecordKind::Subject, ..draft(subject.header.id, "edited") };
     world.write(put(Some(&subject), subject.updated(&edit, by("ann", at("2026-01-01")))));
-    assert_eq!((reached(&world, &schedule, "2027-02-28"), rows(&world).len()), (vec![5, 6, 7], 8));
+    assert_eq!((slots_due(&world, &schedule, "2027-02-28"), rows(&world).len()), (vec![5, 6, 7], 8));
 }
 
 #[test]
@@ -112,9 +112,9 @@ fn older_records_are_indexed_page_by_page_and_an_adopted_slot_is_checked_again()
     for (number, kind) in [(2, RecordKind::Subject), (4, RecordKind::Crossing), (6, RecordKind::Manifest)] {
         store(&mut world, number, kind, "2020-01-01");
     }
-    let (all, own) = (rows(&world), SlotSet::all().iter().filter(|slot| slot.0.is_multiple_of(2)).collect());
+    let (all, owned_slots) = (rows(&world), SlotSet::all().iter().filter(|slot| slot.0.is_multiple_of(2)).collect());
     world.clear(EXPIRY);
-    let unindexed = |world: &World| world.state().unindexed(own).expect("reads");
+    let unindexed = |world: &World| world.state().unindexed(owned_slots).expect("reads");
     while !unindexed(&world).is_empty() {
         let build = world.only(EXPIRY_BUILD).unwrap_or_default();
         let Unfiled { records, completes, after } =
@@ -139,8 +139,8 @@ fn a_step_moves_the_cursor_once_and_none_is_taken_after_the_close() {
     let mut world = World::default();
     let [first, late] = [1, 2].map(|number| store(&mut world, number, RecordKind::Manifest, "2020-01-01"));
     let purge = |world: &World, record: &StoredRecord| Work::Purge(Box::new(batch(world, record)));
-    let once = step(ORDERED, 1, 0, purge(&world, &first), &[0, 1]);
-    assert_eq!([run(&mut world, once.clone()), run(&mut world, once)], [None, Some(StaleVersion)]);
+    let first_step = step(ORDERED, 1, 0, purge(&world, &first), &[0, 1]);
+    assert_eq!([run(&mut world, first_step.clone()), run(&mut world, first_step)], [None, Some(StaleVersion)]);
     let progress = world.state().purge_progress(ORDERED, 1, Pass::Records).expect("reads").expect("the pass");
     assert_eq!((progress.steps, progress.done.len(), progress.stage.erased), (1, 2, Erased::Unwatched));
     let central = Command::PurgeRecords(batch(&world, &late));
@@ -181,7 +181,7 @@ fn a_refiled_row_returns_with_a_new_version_and_goes_with_its_record() {
     refile(&mut world, &image, Refile::Settle(1));
     assert_eq!(rows(&world), [(1, Section::LongCrossing), (3, Section::Dependent)]);
     assert_eq!(
-        [reached(&world, &Schedule::default(), "2095-01-01"), reached(&world, &Schedule::default(), "2095-01-02")],
+        [slots_due(&world, &Schedule::default(), "2095-01-01"), slots_due(&world, &Schedule::default(), "2095-01-02")],
         [vec![], vec![1]]
     );
 
@@ -195,7 +195,7 @@ fn a_refiled_row_returns_with_a_new_version_and_goes_with_its_record() {
 }
 
 #[test]
-fn a_deletion_marks_its_own_dataset_and_slot_and_the_raise_marks_what_was_deleted_before() {
+fn a_deletion_marks_its_dataset_and_slot_for_scrubbing_and_a_level_raise_marks_earlier_deletions() {
     let mut world = World::default();
     let manifest = store(&mut world, 1, RecordKind::Manifest, "2020-01-01");
     let others = [(1, RecordKind::Crossing), (2, RecordKind::Manifest)];
@@ -204,13 +204,13 @@ fn a_deletion_marks_its_own_dataset_and_slot_and_the_raise_marks_what_was_delete
     let marked = prefixes(&world.state().unscrubbed().expect("reads"));
     let is_marked = |key: Vec<u8>| marked.iter().any(|prefix| key.starts_with(prefix));
     let (id, row) = (Slotted(manifest.header.id), Filed::of(&manifest.header));
-    let own = [
+    let deleted_keys = [
         RECORDS.key(&(Dataset::Apis, id)),
         VERSIONS.key(&(Dataset::Apis, id, 1)),
         EXPIRY.key(&row),
         TIMED.tag.to_vec(),
     ];
-    assert_eq!(own.map(is_marked), [true; 4]);
+    assert_eq!(deleted_keys.map(is_marked), [true; 4]);
     for (number, kind) in others {
         let header = store(&mut world, number, kind, "2020-01-01").header;
         assert!(!is_marked(RECORDS.key(&(header.dataset, Slotted(header.id)))), "{kind}");

@@ -102,8 +102,8 @@ fn either_kind_of_hold_stops_a_purge_until_it_is_released() {
     let mut world = World::default();
     let (id, other) = (off_primary(&mut world), off_primary(&mut world));
     let matter = MatterId::new("case-2").expect("a code");
-    let own = ChangeHold { dataset: Tecs, id: other, matter, placed: true, event: event() };
-    assert_eq!([run(&mut world, "ann", Command::ChangeHold(own)), run(&mut world, "ann", hold(id, false))], [None; 2]);
+    let record_hold = ChangeHold { dataset: Tecs, id: other, matter, placed: true, event: event() };
+    assert_eq!([run(&mut world, "ann", Command::ChangeHold(record_hold)), run(&mut world, "ann", hold(id, false))], [None; 2]);
     world.removed_by_two(id);
     assert_eq!(run(&mut world, "ann", hold(id, true)), None);
     assert_eq!(run(&mut world, "ann", hold(id, true)), Some(RefusalCode::SecondPerson));

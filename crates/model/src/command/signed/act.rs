@@ -47,7 +47,7 @@ impl Act {
         }
     }
 
-    /// The event of a command that is signed.
+    /// The audit event that records a command's signature. None if commands of its kind are never signed.
     pub fn event_of(command: &mut Command) -> Option<&mut EventDraft> {
         command.signed_event()
     }
@@ -87,7 +87,7 @@ impl Act {
         self
     }
 
-    /// A line of codes, which hold no blanks.
+    /// Adds one line of space-separated codes. A code must not contain spaces.
     fn all<T: Display>(self, name: &str, codes: impl IntoIterator<Item = T>) -> Self {
         let mut line = String::new();
         for code in codes {
@@ -97,7 +97,7 @@ impl Act {
         self.with(name, line)
     }
 
-    /// A line for each value, which may hold anything.
+    /// Adds a line for each value, so the values may contain any text.
     fn each<T: Display>(self, name: &str, values: impl IntoIterator<Item = T>) -> Self {
         values.into_iter().fold(self, |act, value| act.with(name, value))
     }

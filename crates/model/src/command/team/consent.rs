@@ -45,16 +45,16 @@ pub fn check(view: &dyn View, now: UnixMillis, envelope: &Envelope, done: Done) 
     let refuse = |text: &str| Err(Stop::Refused(Refusal::new(RefusalCode::SecondPerson, text), None));
     match agreement(view, now, envelope) {
         Ok(Agreement::NotNeeded) => (Ok(done), None),
-        Ok(Agreement::Complete(spent)) => (Ok(done), Some(spent)),
-        Ok(Agreement::Begun(kept)) if !view.state().team().is_ok_and(|team| team.small_team) => {
+        Ok(Agreement::Complete(delete_consent)) => (Ok(done), Some(delete_consent)),
+        Ok(Agreement::Begun(store_consent)) if !view.state().team().is_ok_and(|team| team.small_team) => {
             let text = "whoever does this can act as a second person, so it takes two. Your consent is recorded; it takes \
                         effect when another person who may do it makes the same request within a day";
-            (refuse(text), Some(kept))
+            (refuse(text), Some(store_consent))
         }
-        Ok(Agreement::Begun(kept)) => {
+        Ok(Agreement::Begun(store_consent)) => {
             let text = "the small-team profile needs two people for this. Your consent is recorded; it takes effect \
                         when another administrator makes the same request within a day";
-            (refuse(text), Some(kept))
+            (refuse(text), Some(store_consent))
         }
         Ok(Agreement::OutOfTurn) => {
             let text = "another administrator must make this request first; then repeat it, so that only you learn \
@@ -122,8 +122,8 @@ fn gives_identity(view: &dyn View, now: UnixMillis, caller: &UserId, command: &C
 /// Whether a system can withdraw lookouts or reports of documents through an interface, now or once it is enabled.
 fn sends_watched_records(view: &dyn View, system: &str) -> Step<bool> {
     let interfaces = INTERFACES.scan(view.state()).values(INTERFACES_MAX)?;
-    let mut own = interfaces.iter().map(|it| &it.declaration);
-    Ok(own.any(|it| {
+    let mut declarations = interfaces.iter().map(|it| &it.declaration);
+    Ok(declarations.any(|it| {
         it.system.as_ref().is_some_and(|it| it.as_str() == system)
             && (it.inbound.contains(&DataType::Lookout) || it.inbound.contains(&DataType::TravelDocument))
     }))
@@ -132,10 +132,10 @@ fn sends_watched_records(view: &dyn View, system: &str) -> Step<bool> {
 fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
     let team = view.state().team()?;
     let Some(caller) = envelope.caller.as_ref().filter(|_| team.small_team) else { return Ok(None) };
-    let is_listed = |user: &UserId| team.administrators.contains(user);
+    let is_administrator = |user: &UserId| team.administrators.contains(user);
     // Whoever sets a password or a key can act as the account's holder.
     if let Command::ChangeUser(ChangeUser { user, change, .. }) = &envelope.command
-        && (is_listed(&caller.user) || is_listed(user))
+        && (is_administrator(&caller.user) || is_administrator(user))
     {
         match change {
             UserChange::Enrol(_) => return sensitive("enrol", user, &()),
@@ -143,7 +143,7 @@ fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
             _ => {}
         }
     }
-    if !is_listed(&caller.user) {
+    if !is_administrator(&caller.user) {
         return Ok(None);
     }
     match &envelope.command {
@@ -159,8 +159,8 @@ fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
             let adds_ncic = it.functions.difference(&role.functions).copied().any(Function::needs_ncic);
             // Changing one's own role also takes two: holders may not widen their own role, so they could not undo a
             // change that narrowed it.
-            let is_own = PROFILES.read(view, &caller.user)?.is_some_and(|own| own.roles.contains_key(&it.role));
-            match adds_ncic || is_own {
+            let is_callers_role = PROFILES.read(view, &caller.user)?.is_some_and(|account| account.roles.contains_key(&it.role));
+            match adds_ncic || is_callers_role {
                 true => sensitive("role", &it.role, &(&it.functions, it.expected_version)),
                 false => Ok(None),
             }
@@ -179,7 +179,7 @@ fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
         // an administrator who drafted it counts as one of the two.
         Command::AdvanceMemorandum(it) if it.step == MemorandumStep::Accept => {
             match MEMORANDA.read(view, &it.memorandum)? {
-                Some(old) if !is_listed(&old.drafted.by) && is_party(view, &old, &caller.agency)? => {
+                Some(old) if !is_administrator(&old.drafted.by) && is_party(view, &old, &caller.agency)? => {
                     sensitive("memorandum", &old.id, &old.version)
                 }
                 _ => Ok(None),
@@ -199,7 +199,7 @@ fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
             if matches!(change, SourceChange::Review { approve: true, .. }) =>
         {
             let it = limited(view, &caller.agency, source)?;
-            match !it.knows_causers() && it.state.plan.is_some_and(|plan| !is_listed(&plan.requested.by)) {
+            match !it.knows_causers() && it.state.plan.is_some_and(|plan| !is_administrator(&plan.requested.by)) {
                 true => sensitive("held-import", source, change),
                 false => Ok(None),
             }

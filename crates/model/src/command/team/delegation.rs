@@ -146,11 +146,11 @@ fn promoted(view: &dyn View, before: &Profile, role: &RoleId, other: &Actor) -> 
 
 pub(super) fn give_every_right(account: &mut Profile) {
     account.datasets = BuiltInRole::Administrator.datasets();
-    let own = every_right(&account.agency);
-    account.assign.extend(own.iter().cloned());
+    let in_own_agency = every_right(&account.agency);
+    account.assign.extend(in_own_agency.iter().cloned());
     if account.assign.len() > ASSIGN_MAX {
         // An administrator's rights in the operating agency count in all others.
-        account.assign = own;
+        account.assign = in_own_agency;
     }
 }
 
@@ -194,7 +194,8 @@ pub(in crate::command) fn appoint(view: &dyn View, signers: [&UserId; 2], accoun
     Ok(vec![TEAM.put(&(), &team)?, AGENCIES.put(operator)])
 }
 
-/// The next version of the team. It keeps only national control officers, whose number is limited.
+/// The next version of the team, with `users` added as administrators. Administrators who are no longer national
+/// control officers are dropped, which bounds the list, because the number of those officers is limited.
 pub(super) fn joined(view: &dyn View, operator: &Agency, users: &[&UserId]) -> Step<Team> {
     let mut team = view.state().team()?;
     team.administrators.retain(|user| operator.is_national(user));

@@ -58,9 +58,9 @@ fn one_administrator_cannot_take_over_another_account() {
     office.request("bob", "kim", "CBP", BuiltInRole::Supervisor);
     assert_eq!(office.change("ann", "kim", UserChange::Approve(())), None);
     let keys = office.world.all(SIGNING_KEYS);
-    for whom in ["bob", "kim", "sco", "ann"] {
+    for holder in ["bob", "kim", "sco", "ann"] {
         for change in [UserChange::Enrol([1; 32]), UserChange::Enrol([2; 32]), new_key("mine"), new_key("mine")] {
-            assert_eq!(office.change("ann", whom, change), Some(SecondPerson), "{whom}");
+            assert_eq!(office.change("ann", holder, change), Some(SecondPerson), "{holder}");
         }
     }
     office.world.edit("bob", |bob| bob.control_officer = Some(user("sco")));
@@ -157,8 +157,8 @@ fn an_administrator_approves_a_reviewed_agreement_only_if_another_administrator_
 fn a_lost_signing_key_is_replaced_by_its_holder_and_the_other_administrator() {
     for small_team in [false, true] {
         let mut office = Office::new(small_team);
-        let own = office.change_of("bob", new_key("new"));
-        assert_eq!(code(&office.send_signed("bob", "new", own)), Some(SecondPerson));
+        let replace_key = office.change_of("bob", new_key("new"));
+        assert_eq!(code(&office.send_signed("bob", "new", replace_key)), Some(SecondPerson));
         assert_eq!(office.change("ann", "bob", new_key("new")), None);
         let certify = office.change_of("ann", UserChange::Certify(()));
         assert_eq!(office.send("bob", certify.clone()), Some(SignatureRefused));
@@ -194,11 +194,11 @@ fn a_suspended_administrator_returns_by_the_others_agreement_and_their_own_log_o
 fn a_log_on_reinstates_neither_an_officer_nor_one_of_three_administrators() {
     let mut office = with_account_for_a_third();
     assert_eq!(add_administrator(&mut office, ["ann", "bob"]), None);
-    for whom in ["lee", "cy"] {
-        assert_eq!([suspend(), UserChange::Reinstate(())].map(|it| office.change("ann", whom, it)), [None; 2]);
-        assert_eq!(office.log_on(whom), Some(NotEntitled));
-        assert_eq!(office.change("bob", whom, UserChange::Reinstate(())), None);
-        assert_eq!(office.log_on(whom), None);
+    for holder in ["lee", "cy"] {
+        assert_eq!([suspend(), UserChange::Reinstate(())].map(|it| office.change("ann", holder, it)), [None; 2]);
+        assert_eq!(office.log_on(holder), Some(NotEntitled));
+        assert_eq!(office.change("bob", holder, UserChange::Reinstate(())), None);
+        assert_eq!(office.log_on(holder), None);
     }
 }
 
@@ -227,9 +227,9 @@ fn two_administrators_who_lapse_together_can_renew_each_other_and_nothing_else()
             assert!(office.change("ann", "ann", change).is_some());
         }
         assert_eq!(office.change("ann", "bob", suspend()), Some(NotEntitled));
-        for (who, whom) in [("ann", "bob"), ("bob", "ann")] {
-            assert_eq!(renewals.clone().map(|it| office.change(who, whom, it).is_none()), [small_team; 2]);
-            assert_eq!(standing(&office.principal(whom), office.world.time).is_ok(), small_team);
+        for (who, holder) in [("ann", "bob"), ("bob", "ann")] {
+            assert_eq!(renewals.clone().map(|it| office.change(who, holder, it).is_none()), [small_team; 2]);
+            assert_eq!(standing(&office.principal(holder), office.world.time).is_ok(), small_team);
         }
     }
 }
@@ -238,7 +238,7 @@ fn two_administrators_who_lapse_together_can_renew_each_other_and_nothing_else()
 fn a_lapsed_administrator_can_reinstate_the_other_and_nobody_else() {
     for small_team in [false, true] {
         let mut office = Office::new(small_team);
-        assert_eq!(["bob", "lee"].map(|whom| office.change("ann", whom, suspend())), [None; 2]);
+        assert_eq!(["bob", "lee"].map(|holder| office.change("ann", holder, suspend())), [None; 2]);
         office.world.time = office.world.time.after(400 * DAY_MS);
         assert_eq!(office.change("ann", "lee", UserChange::Reinstate(())), Some(NotEntitled));
         assert_eq!(office.change("ann", "bob", UserChange::Reinstate(())).is_none(), small_team);

@@ -53,7 +53,7 @@ pub(in crate::command) fn replace(
     let staying = if signers[0] == leaving { signers[1] } else { signers[0] };
     for before in affected(view, leaving, successor)? {
         let mut after = before.clone();
-        if is_kept_by(&before, leaving) {
+        if is_controlled_by(&before, leaving) {
             // The grants are not frozen, as they normally are under a new control officer: two administrators have
             // signed for these grants, and the successor may assign them all.
             after.control_officer = Some(if before.user == *successor { staying.clone() } else { successor.clone() });
@@ -75,7 +75,7 @@ pub(in crate::command) fn replace(
     Ok(done)
 }
 
-fn is_kept_by(account: &Profile, officer: &UserId) -> bool {
+fn is_controlled_by(account: &Profile, officer: &UserId) -> bool {
     !account.is_closed() && account.control_officer.as_ref() == Some(officer)
 }
 
@@ -85,7 +85,7 @@ fn affected(view: &dyn View, leaving: &UserId, successor: &UserId) -> Step<Vec<P
     PROFILES.scan(view.state()).each(|user, account| {
         if user == *leaving
             || user == *successor
-            || is_kept_by(&account, leaving)
+            || is_controlled_by(&account, leaving)
             || account.supervisors.contains(leaving)
         {
             found.push(account);

@@ -124,9 +124,9 @@ fn two_national_control_officers_of_an_existing_cluster_become_administrators() 
     assert!(changes.contains("Give bob the datasets apis, niis, bci, seacats."), "{changes}");
     assert!(!changes.contains("role officer"), "{changes}");
 
-    let own = office.world.all(ROLES).remove(&role_id("administrator"));
+    let custom_role = office.world.all(ROLES).remove(&role_id("administrator"));
     assert_eq!(delegate_to_both(&mut office), None);
-    assert_eq!(office.world.all(ROLES).remove(&role_id("administrator")), own);
+    assert_eq!(office.world.all(ROLES).remove(&role_id("administrator")), custom_role);
     assert_eq!(office.administrators(), ["ann", "bob"].map(user));
     assert_eq!(office.principal("bob").functions, BuiltInRole::Administrator.functions());
     assert_eq!(office.change("ann", "lee", grant("data-manager")), Some(RefusalCode::SecondPerson), "awaits approval");
@@ -153,7 +153,7 @@ fn a_cluster_keeps_a_built_in_role_that_it_adapted_and_never_loses_a_role_of_its
     assert_eq!((role.functions, write), (functions.clone(), None));
 
     let mut office = existing();
-    let own = Role { id: role_id("built-in-administrator"), functions, put, version: 1 };
-    office.world.write(vec![Write::PutRole(own)]);
+    let custom_role = Role { id: role_id("built-in-administrator"), functions, put, version: 1 };
+    office.world.write(vec![Write::PutRole(custom_role)]);
     assert!(preview(&office, ["ann", "bob"]).is_err_and(|it| it.text.contains("both differ")));
 }

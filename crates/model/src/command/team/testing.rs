@@ -60,16 +60,16 @@ impl Office {
     pub fn founded(change: impl FnOnce(&mut Founding)) -> Self {
         let mut world = World::directory();
         let now = world.time;
-        let account = |name: &str, job: BuiltInRole, above: &str| Profile {
-            roles: [(role_id(job.code()), by(above, now))].into(),
+        let account = |name: &str, job: BuiltInRole, officer: &str| Profile {
+            roles: [(role_id(job.code()), by(officer, now))].into(),
             datasets: job.datasets(),
             stations: [caller().port].into(),
-            control_officer: Some(user(above)),
+            control_officer: Some(user(officer)),
             ..an_account(name, "CBP", job.category(), &[], now)
         };
-        let administrator = |name, above| Profile {
+        let administrator = |name, officer| Profile {
             assign: every_right(&agency("CBP")),
-            ..account(name, BuiltInRole::Administrator, above)
+            ..account(name, BuiltInRole::Administrator, officer)
         };
         let role = |job: &BuiltInRole| Role {
             id: role_id(job.code()),
@@ -143,23 +143,23 @@ impl Office {
     }
 
     /// A change of an account's newest version.
-    pub fn change_of(&self, whom: &str, change: UserChange) -> Command {
+    pub fn change_of(&self, holder: &str, change: UserChange) -> Command {
         Command::ChangeUser(ChangeUser {
-            user: user(whom),
+            user: user(holder),
             change,
-            expected_version: self.version(whom),
+            expected_version: self.version(holder),
             event: event(),
         })
     }
 
-    pub fn change(&mut self, who: &str, whom: &str, change: UserChange) -> Option<RefusalCode> {
-        self.send(who, self.change_of(whom, change))
+    pub fn change(&mut self, who: &str, holder: &str, change: UserChange) -> Option<RefusalCode> {
+        self.send(who, self.change_of(holder, change))
     }
 
     /// Sends a change as `ann`, and again as `bob` if it needs a second person.
-    pub fn change_by_both(&mut self, whom: &str, change: UserChange) -> Option<RefusalCode> {
-        match self.change("ann", whom, change.clone()) {
-            Some(RefusalCode::SecondPerson) => self.change("bob", whom, change),
+    pub fn change_by_both(&mut self, holder: &str, change: UserChange) -> Option<RefusalCode> {
+        match self.change("ann", holder, change.clone()) {
+            Some(RefusalCode::SecondPerson) => self.change("bob", holder, change),
             outcome => outcome,
         }
     }

@@ -109,8 +109,8 @@ fn reinstatement(office: &mut Office, first: &str, second: &str) -> bool {
 }
 
 fn extension(office: &mut Office, first: &str, second: &str) -> bool {
-    let asked = Extension { datasets: [Dataset::Seacats].into(), role: None };
-    for (who, fact) in [(first, Fact::ProposeExtension(asked.clone())), (second, Fact::ConfirmExtension(asked))] {
+    let requested = Extension { datasets: [Dataset::Seacats].into(), role: None };
+    for (who, fact) in [(first, Fact::ProposeExtension(requested.clone())), (second, Fact::ConfirmExtension(requested))] {
         office.govern(who, Change::Record((user("lee"), fact, office.version("lee"))));
     }
     office.world.account("lee").datasets.contains(&Dataset::Seacats)

@@ -52,26 +52,26 @@ impl LicenceKind {
 
     /// Whether a listed document may be a licence. A number that was listed without a kind is stored as a passport, so
     /// only a passport with a country is surely one.
-    pub fn may_be_listed_as(held: &Document) -> bool {
+    pub fn may_be_listed_as(listed: &Document) -> bool {
         use DocumentKind::{DriverLicence, NationalId, Other, Passport, StateId};
-        matches!(held.kind, DriverLicence | NationalId | StateId | Other)
-            || (held.kind == Passport && held.country.is_none())
+        matches!(listed.kind, DriverLicence | NationalId | StateId | Other)
+            || (listed.kind == Passport && listed.country.is_none())
     }
 
     /// Whether a record's issuer may be this licence's. `CA` and `Georgia` are each a state and a country, and may have
     /// been stored as the country's code. An unknown issuer is never a mismatch.
-    pub fn may_be_issued_by(self, held: &str) -> bool {
+    pub fn may_be_issued_by(self, listed: &str) -> bool {
         let Some(issuer) = self.issuer else { return true };
-        let held = held.trim().to_uppercase();
-        if let Some(other) = Issuer::from_code(&held).filter(|other| other.state.is_some()) {
+        let listed = listed.trim().to_uppercase();
+        if let Some(other) = Issuer::from_code(&listed).filter(|other| other.state.is_some()) {
             return !issuer.contradicts(other);
         }
-        let parts = Vec::from_iter(held.split([',', '-', '/', '(', ')']).map(str::trim));
-        let (named, mut is_a_state) = (country::code_of(&held), false);
+        let parts = Vec::from_iter(listed.split([',', '-', '/', '(', ')']).map(str::trim));
+        let (named, mut is_a_state) = (country::code_of(&listed), false);
         for (code, within, name) in plate_state::rows() {
-            let is_own = within == issuer.country && issuer.state.is_none_or(|state| state == code);
+            let is_issuers_state = within == issuer.country && issuer.state.is_none_or(|state| state == code);
             let is_named = parts.iter().any(|part| *part == code || part.eq_ignore_ascii_case(name));
-            if is_own && (is_named || (named.is_some() && [code, name].map(country::code_of).contains(&named))) {
+            if is_issuers_state && (is_named || (named.is_some() && [code, name].map(country::code_of).contains(&named))) {
                 return true;
             }
             is_a_state |= is_named;

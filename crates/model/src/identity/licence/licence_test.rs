@@ -13,7 +13,7 @@ const NOW: UnixMillis = UnixMillis(1_800_000_000_000);
 const SCAN: &str = "@\n\x1e\rANSI 636014090001DL00310090DLDAQK1234567\nDCSOAKES\nDACHARRIET\nDAG12 CEDAR LANE\n\
     DBB03141979\nDBA03142021\nDBC2\r";
 /// Audit events hold this form.
-const KEPT: &str = "AAMVA|issuer=US-CA|number=K1234567|name=HARRIET OAKES|born=1979-03-14|expires=2021-03-14|sex=F|end";
+const CONDENSED: &str = "AAMVA|issuer=US-CA|number=K1234567|name=HARRIET OAKES|born=1979-03-14|expires=2021-03-14|sex=F|end";
 
 fn kind(code: &str) -> LicenceKind {
     LicenceKind::from_code(code).expect(code)
@@ -33,8 +33,8 @@ fn a_barcode_reads_as_a_zone_without_a_nationality() {
 #[test]
 fn an_event_keeps_the_condensed_form_and_an_older_one_stays_unreadable() {
     const { assert!(aamva::CONDENSED_BYTES_MAX <= TERM_CHARS_MAX) };
-    assert_eq!((condensed(SCAN), condensed(" P<UTO ")), (KEPT.to_string(), "P<UTO".to_string()));
-    assert_eq!(read(&as_then_read(KEPT), NOW), read(SCAN, NOW));
+    assert_eq!((condensed(SCAN), condensed(" P<UTO ")), (CONDENSED.to_string(), "P<UTO".to_string()));
+    assert_eq!(read(&as_then_read(CONDENSED), NOW), read(SCAN, NOW));
     let released = mrz::scan(SCAN, NOW).expect_err("no zone");
     assert_eq!(mrz::read(&as_then_read(SCAN), NOW).expect_err("no zone").reason, released.reason);
 }
@@ -59,20 +59,20 @@ fn a_listed_issuer_contradicts_only_if_it_cannot_mean_the_state() {
         ("USA", &["US-TX", "Texas", "USA"][..], &["CA-ON", "FRA"][..]),
         (UNKNOWN, &["US-TX", "FRA"][..], &[][..]),
     ] {
-        let own = kind(&format!("driver-licence:{licence}"));
-        for held in may_be.iter().chain(may_not_be) {
-            assert_eq!(own.may_be_issued_by(held), may_be.contains(held), "{licence} {held}");
+        let licence_kind = kind(&format!("driver-licence:{licence}"));
+        for listed in may_be.iter().chain(may_not_be) {
+            assert_eq!(licence_kind.may_be_issued_by(listed), may_be.contains(listed), "{licence} {listed}");
         }
     }
 }
 
 #[test]
-fn an_issuers_record_is_that_of_a_licence_only_if_it_can_be() {
+fn a_licence_matches_only_issuer_records_of_a_compatible_kind_and_holder() {
     let (kind, holder) = (Some("driver-licence:US-CA".to_string()), Some("HARRIET OAKES".to_string()));
     let shown = ShownDocument { number: "K1".into(), country: Some("USA".into()), kind, holder, ..Default::default() };
     let is_meant = |kind, name: &str, status| {
-        let held = TravelDocument { names: vec![name.into()], status, ..TravelDocument::new(kind, "K1", "USA") };
-        meant(&[&held], &shown).is_some()
+        let listed = TravelDocument { names: vec![name.into()], status, ..TravelDocument::new(kind, "K1", "USA") };
+        meant(&[&listed], &shown).is_some()
     };
     assert!(!is_meant(TravelDocumentKind::Passport, "Harriet Oakes", DocumentStatus::Stolen));
     assert!(is_meant(TravelDocumentKind::Other, "Harriet Oakes", DocumentStatus::Stolen));

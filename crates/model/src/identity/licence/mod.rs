@@ -12,7 +12,7 @@ use crate::identity::mrz::{CheckResult, DocumentCheck, Mrz};
 pub use aamva::{CHARS_MAX as BARCODE_CHARS_MAX, condense_all, decode, is_barcode};
 pub use kind::{LicenceKind, are_different, stored_kind};
 
-/// The check that is about the barcode as a whole. Its note is always shown.
+/// The field name of the check on the barcode as a whole. Its note is always shown.
 pub(super) const BARCODE: &str = "barcode";
 const UNSIGNED: &str = "is not signed, so it proves nothing about the card";
 

@@ -4,7 +4,7 @@
 /// Letters that readers mistake a filler for.
 const LOOK_ALIKES: [char; 3] = ['K', 'C', 'L'];
 /// A real name ends in at most this many of those letters, as in `FALCK`.
-const OWN_LETTERS_MAX: usize = 3;
+const REAL_LETTERS_MAX: usize = 3;
 const READINGS_MAX: usize = 16;
 
 /// The further readings of a name field of ASCII characters, given names first.
@@ -13,15 +13,15 @@ pub(super) fn names(field: &str) -> Vec<String> {
     let repeated = field.chars().last().filter(|last| last.is_ascii() && field.ends_with(&last.to_string().repeat(4)));
     let may_be_filler = |c: char| c == '<' || LOOK_ALIKES.contains(&c) || Some(c) == repeated;
     let (body, tail) = field.split_at(field.trim_end_matches(may_be_filler).len());
-    let joined = tail.find('<').unwrap_or(tail.len());
-    let has_stray_letter = tail[joined..].trim_start_matches('<').contains(|c| c != '<');
-    let is_initial = matches!(tail[joined..].trim_end_matches('<').as_bytes(), [b'<', _] | [b'<', b'<', _]);
-    let is_misread = joined > OWN_LETTERS_MAX || (has_stray_letter && !is_initial);
+    let attached_letters = tail.find('<').unwrap_or(tail.len());
+    let has_stray_letter = tail[attached_letters..].trim_start_matches('<').contains(|c| c != '<');
+    let is_initial = matches!(tail[attached_letters..].trim_end_matches('<').as_bytes(), [b'<', _] | [b'<', b'<', _]);
+    let is_misread = attached_letters > REAL_LETTERS_MAX || (has_stray_letter && !is_initial);
     if !is_misread && field.trim_end_matches('<').contains("<<") {
         return Vec::new();
     }
     let mut fields = match is_misread {
-        true => Vec::from_iter((0..=joined.min(OWN_LETTERS_MAX)).map(|own| field[..body.len() + own].to_string())),
+        true => Vec::from_iter((0..=attached_letters.min(REAL_LETTERS_MAX)).map(|real_letters| field[..body.len() + real_letters].to_string())),
         false => vec![field.trim_end_matches('<').to_string()],
     };
     for whole in fields.clone().iter().filter(|whole| !whole.contains("<<")) {

@@ -23,7 +23,7 @@ pub(super) fn scan(lines: &[String], today: PartialDate) -> Option<Scan> {
         return None;
     }
     let one = letters(&one[..30]) + &one[30..];
-    // The department, in places 5 to 7, may have a letter.
+    // The department, at positions 5 to 7, may have a letter.
     let two =
         [digits(&two[..4]), two[4..7].into(), digits(&two[7..13]), letters(&two[13..27]), digits(&two[27..])].concat();
     let verified = |field: &str, at: usize| match two[at..].starts_with(|check| ::mrz::verify(field, check)) {
@@ -34,7 +34,7 @@ pub(super) fn scan(lines: &[String], today: PartialDate) -> Option<Scan> {
         two[13..27].split('<').chain(one[5..30].split('<')).filter(|word| !word.is_empty()).collect();
     let (name, number) = (words.join(" "), &two[..12]);
     let birth_date = birth(&two[27..33], today);
-    let born = birth_date.map_or(CheckResult::Unreadable, |_| verified(&two[27..33], 33));
+    let birth_result = birth_date.map_or(CheckResult::Unreadable, |_| verified(&two[27..33], 33));
     let sex =
         [("F", Sex::Female), ("M", Sex::Male)].into_iter().find(|(code, _)| **code == two[34..35]).map(|(_, sex)| sex);
     let check = |field, value: &str, result| {
@@ -46,14 +46,14 @@ pub(super) fn scan(lines: &[String], today: PartialDate) -> Option<Scan> {
         check("issuing_state", FRANCE, CheckResult::Ok),
         check("name", &name, if name.is_empty() { CheckResult::Missing } else { CheckResult::Ok }),
         check("document_number", number, verified(number, 12)),
-        check("birth_date", &birth_date.map(|date| date.to_string()).unwrap_or_default(), born),
+        check("birth_date", &birth_date.map(|date| date.to_string()).unwrap_or_default(), birth_result),
         check("composite", "", verified(&format!("{one}{}", &two[..35]), 35)),
     ];
     let zone = Mrz {
         kind: DocumentKind::NationalId,
         name: Some(name).filter(|name| !name.is_empty()),
         number: Some(number.to_string()),
-        birth_date: birth_date.filter(|_| born == CheckResult::Ok),
+        birth_date: birth_date.filter(|_| birth_result == CheckResult::Ok),
         sex,
         nationality: Some(FRANCE.into()),
         issuing_state: Some(FRANCE.into()),

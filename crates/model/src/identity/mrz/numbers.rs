@@ -23,7 +23,7 @@ fn substitutions(field: &str, is_allowed: impl Fn(usize, char, char) -> bool) ->
     let mut all = Vec::new();
     for (at, read) in field.char_indices() {
         for meant in ('0'..='9').chain('A'..='Z').chain(['<']).filter(|c| *c != read && is_allowed(at, read, *c)) {
-            all.push(field.char_indices().map(|(place, c)| if place == at { meant } else { c }).collect());
+            all.push(field.char_indices().map(|(index, c)| if index == at { meant } else { c }).collect());
         }
     }
     all
@@ -33,14 +33,14 @@ fn substitutions(field: &str, is_allowed: impl Fn(usize, char, char) -> bool) ->
 fn replacements(field: &str, meant: impl Fn(char) -> Option<char>) -> Vec<String> {
     let replaced = |(at, read): (usize, char)| {
         let meant = meant(read)?;
-        Some(field.char_indices().map(|(place, c)| if place == at { meant } else { c }).collect::<String>())
+        Some(field.char_indices().map(|(index, c)| if index == at { meant } else { c }).collect::<String>())
     };
     field.char_indices().filter_map(replaced).collect()
 }
 
-/// The character with the same check digit value as a letter.
+/// The look-alike character with the same check digit value as a letter.
 fn same_value_character(read: char) -> Option<char> {
-    SAME_CHECK_DIGIT.iter().find(|(letter, _)| *letter == read).map(|(_, sign)| *sign)
+    SAME_CHECK_DIGIT.iter().find(|(letter, _)| *letter == read).map(|(_, twin)| *twin)
 }
 
 fn without_fillers(numbers: Vec<String>) -> Vec<String> {
@@ -49,7 +49,7 @@ fn without_fillers(numbers: Vec<String>) -> Vec<String> {
 
 /// The numbers that a reader may have turned into this one without breaking its check digit.
 pub(super) fn undetectable(number: &str) -> Vec<String> {
-    let letter_for = |read: char| SAME_CHECK_DIGIT.iter().find(|(_, sign)| *sign == read).map(|(letter, _)| *letter);
+    let letter_for = |read: char| SAME_CHECK_DIGIT.iter().find(|(_, twin)| *twin == read).map(|(letter, _)| *letter);
     without_fillers(replacements(number, |read| same_value_character(read).or_else(|| letter_for(read))))
 }
 

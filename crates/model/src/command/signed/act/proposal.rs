@@ -25,10 +25,10 @@ const ATTESTED: &str = "the signer who records standing vouches for each investi
                         and attests those without a date as of the day of their signature";
 const VOUCHED: &str = "the signers vouch for each person below";
 const ADMINISTRATOR: &str = "administrator and national control officer, who may assign every function";
-const COMPARED: &str = "the approver has compared the fingerprint with its holder, in person or by telephone";
+const FINGERPRINT_COMPARED: &str = "the approver has compared the fingerprint with its holder, in person or by telephone";
 const HANDED_OVER: &str = "the successor becomes the control officer of the leaving administrator's accounts, with their \
                            grants; the leaving account is closed for good, and its open proposals are withdrawn";
-const MADE: &str = "the proposer has made the successor's signing key, certificate and invitation; the approver has \
+const CREDENTIALS_CHECKED: &str = "the proposer has made the successor's signing key, certificate and invitation; the approver has \
                     checked that the successor alone holds them";
 const AUTHENTIC: &str = "each signer has compared these SHA-256 fingerprints with an independent source";
 
@@ -90,14 +90,14 @@ impl Act {
                 .account(&it.successor, level)
                 .with("  key", to_hex(&it.key))
                 .with("  fingerprint", fingerprint(&it.key))
-                .with("check", MADE),
+                .with("check", CREDENTIALS_CHECKED),
             Bundle::Partner(partner) => self.with("change", "add a partner").partner(partner),
             Bundle::SigningKey((user, key)) => self
                 .with("change", "register a signing key")
                 .with("user", user)
                 .with("key", to_hex(key))
                 .with("fingerprint", fingerprint(key))
-                .with("check", COMPARED),
+                .with("check", FINGERPRINT_COMPARED),
             Bundle::Invitation((user, digest)) => self
                 .with("change", "issue an invitation, with which its bearer sets the account's password")
                 .with("user", user)
@@ -179,7 +179,7 @@ impl Act {
             .with("  weak aliases", weak_aliases)
     }
 
-    /// A line of codes, unless there are none.
+    /// Adds one line of codes, unless there are none.
     fn any<T: Display>(self, name: &str, codes: &BTreeSet<T>) -> Self {
         if codes.is_empty() { self } else { self.all(name, codes) }
     }

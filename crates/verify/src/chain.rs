@@ -51,18 +51,18 @@ pub enum ChainError {
 pub fn check_leaf(raw: &RawLeaf, now: UnixMillis) -> Result<Leaf, ChainError> {
     let RawLeaf { index, leaf, payload } = raw;
     let index = *index;
-    let opened = StoredLeaf { bytes: leaf.clone(), payload: None }.open(index)?;
+    let decoded = StoredLeaf { bytes: leaf.clone(), payload: None }.open(index)?;
     if payload.is_empty() {
-        let destroyed = event_may_be_destroyed(RequestId(opened.header.id), UnixMillis(opened.recorded_ms), now);
-        return if destroyed { Ok(opened) } else { Err(ChainError::Missing { index }) };
+        let destroyed = event_may_be_destroyed(RequestId(decoded.header.id), UnixMillis(decoded.recorded_ms), now);
+        return if destroyed { Ok(decoded) } else { Err(ChainError::Missing { index }) };
     }
     // Hash the stored bytes, so that another encoding of the same payload is rejected.
     let damaged = |reason: String| ChainError::Payload { index, reason };
     codec::decode::<Sealed>(payload).map_err(|error| damaged(error.to_string()))?;
-    if <[u8; 32]>::from(Sha256::digest(payload)) != opened.payload {
+    if <[u8; 32]>::from(Sha256::digest(payload)) != decoded.payload {
         return Err(LeafError::Payload { index }.into());
     }
-    Ok(opened)
+    Ok(decoded)
 }
 
 /// Facts about a year's leaves other than their root.
@@ -111,35 +111,35 @@ impl Chain {
         if self.shard.is_some() && index != expected {
             return Err(ChainError::Gap { expected, found: index });
         }
-        let opened = check_leaf(raw, self.now)?;
-        let recorded = UnixMillis(opened.recorded_ms);
+        let decoded = check_leaf(raw, self.now)?;
+        let recorded = UnixMillis(decoded.recorded_ms);
         let shard = match self.shard {
             Some(shard) => shard,
             // A first leaf that names no previous year must have index 0.
-            None if index > 0 && opened.follows.is_none() => return Err(ChainError::Gap { expected: 0, found: index }),
+            None if index > 0 && decoded.follows.is_none() => return Err(ChainError::Gap { expected: 0, found: index }),
             None => {
                 if index > 0 {
                     self.sequences = Sequences::since(recorded);
                 }
-                (self.begun_ms, self.summary.follows) = (recorded.0, opened.follows);
-                *self.shard.insert(Shard { year: year_of(recorded), first: index, follows: opened.follows })
+                (self.begun_ms, self.summary.follows) = (recorded.0, decoded.follows);
+                *self.shard.insert(Shard { year: year_of(recorded), first: index, follows: decoded.follows })
             }
         };
         let is_in_other_year = shard.follows.is_some() && year_of(recorded) != shard.year;
-        if is_in_other_year || opened.follows != shard.follows.filter(|_| index == shard.first) {
+        if is_in_other_year || decoded.follows != shard.follows.filter(|_| index == shard.first) {
             return Err(ChainError::Year { index, year: shard.year });
         }
-        if opened.recorded_ms < self.recorded_ms {
+        if decoded.recorded_ms < self.recorded_ms {
             return Err(ChainError::Time { index });
         }
-        self.sequences.take(&opened)?;
-        match Answer::of(&opened).map(|answer| self.answers.take(&answer)) {
+        self.sequences.take(&decoded)?;
+        match Answer::of(&decoded).map(|answer| self.answers.take(&answer)) {
             Some(Repeat::Other(other)) => return Err(ChainError::Answer { index, other }),
             Some(Repeat::Again(_)) => self.summary.repeated += 1,
             Some(Repeat::First) | None => {}
         }
         self.summary.destroyed += u64::from(raw.payload.is_empty());
-        self.recorded_ms = opened.recorded_ms;
+        self.recorded_ms = decoded.recorded_ms;
         self.frontier.append(leaf_hash(&raw.leaf));
         let size = self.frontier.size();
         if let Some(root) = self.watched.get_mut(&size) {

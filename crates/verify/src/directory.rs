@@ -39,7 +39,7 @@ pub struct Writer {
     dir: PathBuf,
     entries: Vec<u8>,
     payloads: Vec<u8>,
-    held: u64,
+    bundle_leaves: u64,
     bundles: u64,
     builder: TileBuilder,
     files: Vec<ExportedFile>,
@@ -56,7 +56,7 @@ impl Writer {
             dir: dir.to_path_buf(),
             entries: Vec::new(),
             payloads: Vec::new(),
-            held: 0,
+            bundle_leaves: 0,
             bundles: 0,
             builder: TileBuilder::default(),
             files: Vec::new(),
@@ -86,22 +86,22 @@ impl Writer {
         let length = u32::try_from(payload.len()).map_err(|_| too_long())?;
         self.payloads.extend_from_slice(&length.to_be_bytes());
         self.payloads.extend_from_slice(payload);
-        self.held += 1;
+        self.bundle_leaves += 1;
         for (tile, hashes) in self.builder.push(model::audit::merkle::leaf_hash(leaf)) {
             self.write(&tile.path(), &hashes.concat())?;
         }
-        if self.held == TILE_WIDTH { self.close() } else { Ok(()) }
+        if self.bundle_leaves == TILE_WIDTH { self.close() } else { Ok(()) }
     }
 
     fn close(&mut self) -> Result<(), CliError> {
-        if self.held == 0 {
+        if self.bundle_leaves == 0 {
             return Ok(());
         }
-        let bundle = Tile { kind: Kind::Entries, index: self.bundles, width: self.held };
+        let bundle = Tile { kind: Kind::Entries, index: self.bundles, width: self.bundle_leaves };
         let (entries, payloads) = (std::mem::take(&mut self.entries), std::mem::take(&mut self.payloads));
         self.write(&bundle.path(), &entries)?;
         self.write(&payload_path(&bundle), &payloads)?;
-        (self.bundles, self.held) = (self.bundles + 1, 0);
+        (self.bundles, self.bundle_leaves) = (self.bundles + 1, 0);
         Ok(())
     }
 
@@ -180,10 +180,10 @@ pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Resul
 }
 
 /// The leaf at an offset of a verified export.
-pub fn leaf(dir: &Path, manifest: &Manifest, place: u64) -> Result<Option<RawLeaf>, CliError> {
-    let holds = |bundle: &Tile| (bundle.first()..bundle.first() + bundle.width).contains(&place);
+pub fn leaf(dir: &Path, manifest: &Manifest, offset: u64) -> Result<Option<RawLeaf>, CliError> {
+    let holds = |bundle: &Tile| (bundle.first()..bundle.first() + bundle.width).contains(&offset);
     let Some(bundle) = tiles::bundles(manifest.size).find(holds) else { return Ok(None) };
-    Ok(bundled(dir, manifest, &bundle)?.into_iter().find(|leaf| leaf.index == manifest.first + place))
+    Ok(bundled(dir, manifest, &bundle)?.into_iter().find(|leaf| leaf.index == manifest.first + offset))
 }
 
 fn bundled(dir: &Path, manifest: &Manifest, bundle: &Tile) -> Result<Vec<RawLeaf>, CliError> {
@@ -270,9 +270,9 @@ fn listed_files(dir: &Path, listed: &[ExportedFile]) -> Result<BTreeMap<String, 
         next.is_some_and(|file| file.starts_with(path))
     };
     let mut directories = vec![dir.to_path_buf()];
-    while let Some(place) = directories.pop() {
-        for entry in std::fs::read_dir(&place).map_err(|error| CliError::path(&place, error))? {
-            let path = entry.map_err(|error| CliError::path(&place, error))?.path();
+    while let Some(current_dir) = directories.pop() {
+        for entry in std::fs::read_dir(&current_dir).map_err(|error| CliError::path(&current_dir, error))? {
+            let path = entry.map_err(|error| CliError::path(&current_dir, error))?.path();
             // Symbolic links are refused: they could lead anywhere.
             let kind = path.symlink_metadata().map_err(|error| CliError::path(&path, error))?.file_type();
             if kind.is_dir() && has_listed_file(&path) {
@@ -291,9 +291,9 @@ fn leaves_of(bundle: &Tile, first: u64, entries: &[u8], payloads: &[u8]) -> Resu
     let entries = tiles::entries(entries).ok_or_else(|| wrong("a leaf is truncated"))?;
     let (mut leaves, mut payloads) = (Vec::new(), payloads);
     for (index, leaf) in (first.saturating_add(bundle.first())..).zip(entries) {
-        let cut = || wrong(&format!("the payload of leaf {index} is truncated"));
-        let (length, rest) = payloads.split_first_chunk::<4>().ok_or_else(cut)?;
-        let (payload, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize).ok_or_else(cut)?;
+        let truncated = || wrong(&format!("the payload of leaf {index} is truncated"));
+        let (length, rest) = payloads.split_first_chunk::<4>().ok_or_else(truncated)?;
+        let (payload, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize).ok_or_else(truncated)?;
         leaves.push(RawLeaf { index, leaf: leaf.to_vec(), payload: payload.to_vec() });
         payloads = rest;
     }
@@ -319,9 +319,9 @@ fn verify_bundle(
         (Ok(entries), Ok(payloads)) => (entries, payloads),
         (entries, payloads) => {
             let error = entries.and(payloads).err();
-            let named = altered(files.dir, bundle, first, &stated).ok().flatten();
+            let altered_index = altered(files.dir, bundle, first, &stated).ok().flatten();
             let error = error.unwrap_or_else(|| CliError::Verification(format!("{} is altered", bundle.path())));
-            return Err(match (named, error) {
+            return Err(match (altered_index, error) {
                 (Some(index), CliError::Verification(error)) => {
                     CliError::Verification(format!("event {index} was altered ({error})"))
                 }

@@ -96,11 +96,11 @@ impl Signed {
     }
 
     /// Checks a leaf, its payload and its inclusion proof.
-    fn check(&self, raw: &RawLeaf, place: u64, path: &[Hash]) -> Result<(), CliError> {
+    fn check(&self, raw: &RawLeaf, offset: u64, path: &[Hash]) -> Result<(), CliError> {
         let wrong = |error: &dyn std::fmt::Display| CliError::Verification(format!("event {}: {error}", raw.index));
         check_leaf(raw, SystemClock.now()).map_err(|error| wrong(&error))?;
         let Checkpoint { size, root, .. } = &self.stated;
-        check_inclusion(leaf_hash(&raw.leaf), place, *size, path, *root).map_err(|error| wrong(&error))
+        check_inclusion(leaf_hash(&raw.leaf), offset, *size, path, *root).map_err(|error| wrong(&error))
     }
 
     /// Checks the files of an event, whose proof must lead to one of the checkpoints.
@@ -110,10 +110,10 @@ impl Signed {
         [payload, leaf, proof]: [Vec<u8>; 3],
     ) -> Result<(), CliError> {
         let wrong = |error: &dyn std::fmt::Display| CliError::Verification(format!("event {index}: {error}"));
-        let Proof { index: place, path, checkpoint } = Proof::parse(&proof).map_err(|error| wrong(&error))?;
+        let Proof { index: offset, path, checkpoint } = Proof::parse(&proof).map_err(|error| wrong(&error))?;
         let leads_to = among.into_iter().find(|one| one.note == checkpoint);
         let leads_to = leads_to.ok_or_else(|| wrong(&"its proof leads to a checkpoint that is not here"))?;
-        leads_to.check(&RawLeaf { index, leaf, payload }, place, &path)
+        leads_to.check(&RawLeaf { index, leaf, payload }, offset, &path)
     }
 }
 
@@ -129,7 +129,7 @@ fn event_path(index: u64) -> String {
 /// Writes events.
 pub struct Writer {
     dir: PathBuf,
-    asked: Search,
+    search: Search,
     checkpoints: BTreeMap<u16, Signed>,
     files: BTreeMap<String, ExportedFile>,
     events: u64,
@@ -138,13 +138,13 @@ pub struct Writer {
 
 impl Writer {
     /// Starts an export in a new directory, or resumes an interrupted export of the same search.
-    pub fn open(dir: &Path, asked: Search) -> Result<Self, CliError> {
+    pub fn open(dir: &Path, search: Search) -> Result<Self, CliError> {
         std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
-        let next = asked.from;
+        let next = search.from;
         let (files, checkpoints, dir) = (BTreeMap::new(), BTreeMap::new(), dir.to_path_buf());
-        let mut writer = Self { dir, asked, checkpoints, files, events: 0, next };
+        let mut writer = Self { dir, search, checkpoints, files, events: 0, next };
         if writer.names("")?.is_empty() {
-            let question = cli_base::output::json(&writer.asked)? + "\n";
+            let question = cli_base::output::json(&writer.search)? + "\n";
             writer.write(SEARCH_FILE, question.as_bytes())?;
             writer.sync([SEARCH_FILE])?;
             return Ok(writer);
@@ -159,15 +159,15 @@ impl Writer {
         if self.dir.join(MANIFEST).exists() {
             return Err(other("already holds a complete search export"));
         }
-        let asked = std::fs::read(self.dir.join(SEARCH_FILE)).ok();
-        let asked = asked.and_then(|bytes| serde_json::from_slice::<Search>(&bytes).ok());
-        let asked = asked.filter(|asked| asked.is_same_search(&self.asked));
-        self.asked = asked.ok_or_else(|| other("is not empty and does not hold a partial export of this search"))?;
-        self.keep(SEARCH_FILE)?;
+        let search = std::fs::read(self.dir.join(SEARCH_FILE)).ok();
+        let search = search.and_then(|bytes| serde_json::from_slice::<Search>(&bytes).ok());
+        let search = search.filter(|search| search.is_same_search(&self.search));
+        self.search = search.ok_or_else(|| other("is not empty and does not hold a partial export of this search"))?;
+        self.load(SEARCH_FILE)?;
         for year in self.names("checkpoint")? {
             let year =
                 year.parse().map_err(|_| CliError::Failed(format!("checkpoint/{year} is not named after a year")))?;
-            let note = self.keep(&checkpoint_path(year))?;
+            let note = self.load(&checkpoint_path(year))?;
             let signed = Signed::read(&note).map_err(CliError::Verification)?;
             self.checkpoints.insert(year, signed);
         }
@@ -175,7 +175,7 @@ impl Writer {
         let indexes: Option<Vec<u64>> = events.iter().map(|name| name.parse().ok()).collect();
         for index in indexes.ok_or_else(|| CliError::Failed("event/ contains a file that is not an event".into()))? {
             // Everything from the first incomplete event on is written again.
-            if self.keep_event(index).is_err() {
+            if self.load_event(index).is_err() {
                 break;
             }
             (self.events, self.next) = (self.events + 1, index + 1);
@@ -183,15 +183,15 @@ impl Writer {
         Ok(())
     }
 
-    fn keep_event(&mut self, index: u64) -> Result<(), CliError> {
+    fn load_event(&mut self, index: u64) -> Result<(), CliError> {
         let names = EVENT_FILES.map(|file| format!("{}/{file}", event_path(index)));
         let [payload, leaf, proof] = &names;
-        let kept = [self.keep(payload)?, self.keep(leaf)?, self.keep(proof)?];
+        let contents = [self.load(payload)?, self.load(leaf)?, self.load(proof)?];
         // An empty payload file may mean a destroyed payload or an interrupted write, so fetch the event again.
-        if kept[0].is_empty() {
+        if contents[0].is_empty() {
             return Err(CliError::Failed(format!("event {index} may be torn")));
         }
-        Signed::check_files(self.checkpoints.values(), index, kept)
+        Signed::check_files(self.checkpoints.values(), index, contents)
     }
 
     /// The sorted names in a subdirectory.
@@ -208,7 +208,7 @@ impl Writer {
         entries.map(name).collect()
     }
 
-    fn keep(&mut self, name: &str) -> Result<Vec<u8>, CliError> {
+    fn load(&mut self, name: &str) -> Result<Vec<u8>, CliError> {
         let path = self.dir.join(name);
         let content = std::fs::read(&path).map_err(|error| CliError::path(&path, error))?;
         self.files.insert(name.to_string(), ExportedFile::new(name, &content));
@@ -228,7 +228,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Makes files durable.
+    /// Syncs files to disk.
     fn sync<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Result<(), CliError> {
         let paths: Vec<PathBuf> = names.into_iter().map(|name| self.dir.join(name)).collect();
         let sync = |path: &PathBuf| {
@@ -247,7 +247,7 @@ impl Writer {
 
     /// The search as it was first started.
     pub fn asked(&self) -> &Search {
-        &self.asked
+        &self.search
     }
 
     /// Events so far.
@@ -275,11 +275,11 @@ impl Writer {
     }
 
     /// Checks an event and writes it.
-    pub fn push(&mut self, year: u16, raw: &RawLeaf, place: u64, path: Vec<Hash>) -> Result<(), CliError> {
+    pub fn push(&mut self, year: u16, raw: &RawLeaf, offset: u64, path: Vec<Hash>) -> Result<(), CliError> {
         let missing = || CliError::Failed(format!("there is no checkpoint of {year}"));
         let signed = self.checkpoints.get(&year).ok_or_else(missing)?;
-        signed.check(raw, place, &path)?;
-        let proof = Proof { index: place, path, checkpoint: signed.note.clone() }.to_string();
+        signed.check(raw, offset, &path)?;
+        let proof = Proof { index: offset, path, checkpoint: signed.note.clone() }.to_string();
         for (file, content) in EVENT_FILES.into_iter().zip([&raw.payload[..], &raw.leaf, proof.as_bytes()]) {
             self.write(&format!("{}/{file}", event_path(raw.index)), content)?;
         }
@@ -318,7 +318,7 @@ pub fn verify(dir: &Path, trust: Option<&Trust>) -> Result<Verified, CliError> {
     let (manifest, digest) = (read(dir, MANIFEST, MANIFEST_BYTES_MAX)?, read(dir, MANIFEST_DIGEST, 1 << 10)?);
     let manifest = Manifest::check(&manifest, &digest).map_err(CliError::Verification)?;
     let mut files = Files::of(dir, &manifest.files)?;
-    let asked: Search =
+    let search: Search =
         serde_json::from_slice(&files.take(SEARCH_FILE)?).map_err(|error| wrong(SEARCH_FILE, error.to_string()))?;
     let named = |files: &Files<'_>, within: &str| -> BTreeSet<String> {
         let names = files.left.keys().filter_map(|name| name.strip_prefix(within)?.split('/').next());
@@ -340,10 +340,10 @@ pub fn verify(dir: &Path, trust: Option<&Trust>) -> Result<Verified, CliError> {
     for name in named(&files, "event/") {
         let path = format!("event/{name}");
         let mut take = |file: &str| files.take(&format!("{path}/{file}"));
-        let taken = [take(EVENT_FILES[0])?, take(EVENT_FILES[1])?, take(EVENT_FILES[2])?];
-        let index = name.parse::<u64>().ok().filter(|index| (asked.from..asked.end).contains(index));
+        let contents = [take(EVENT_FILES[0])?, take(EVENT_FILES[1])?, take(EVENT_FILES[2])?];
+        let index = name.parse::<u64>().ok().filter(|index| (search.from..search.end).contains(index));
         let index = index.ok_or_else(|| wrong(&path, "is outside the searched range".into()))?;
-        Signed::check_files(&signed, index, taken)?;
+        Signed::check_files(&signed, index, contents)?;
         events += 1;
     }
     if let Some(name) = files.left.keys().next() {
@@ -352,7 +352,7 @@ pub fn verify(dir: &Path, trust: Option<&Trust>) -> Result<Verified, CliError> {
     if events != manifest.events {
         return Err(wrong(MANIFEST, format!("found {events} events, expected {}", manifest.events)));
     }
-    Ok(Verified { asked, events, logs })
+    Ok(Verified { asked: search, events, logs })
 }
 
 #[cfg(test)]

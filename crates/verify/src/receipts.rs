@@ -179,7 +179,7 @@ impl ReceiptCheck {
     /// Drops receipts that name another cluster.
     pub fn of_cluster(&mut self, cluster: &str) {
         let Ok(cluster) = cluster.parse() else { return };
-        self.keep(|stored| stored.origin.as_ref().is_none_or(|own| *own == origin(cluster, stored.log())));
+        self.keep(|stored| stored.origin.as_ref().is_none_or(|stored_origin| *stored_origin == origin(cluster, stored.log())));
     }
 
     /// Drops receipts that are not of this audit group's log.
@@ -212,11 +212,11 @@ impl ReceiptCheck {
         self.left.contains_key(leaf)
     }
 
-    /// Marks a leaf's receipt as found. The leaf is at offset `place` of a log whose checkpoint covers the first
+    /// Marks a leaf's receipt as found. The leaf is at offset `offset` of a log whose checkpoint covers the first
     /// `covered` leaves.
-    pub fn meet(&mut self, leaf: &Hash, place: u64, covered: u64) {
+    pub fn meet(&mut self, leaf: &Hash, offset: u64, covered: u64) {
         if self.left.remove(leaf).is_some() {
-            *(if place < covered { &mut self.standing } else { &mut self.too_new }) += 1;
+            *(if offset < covered { &mut self.standing } else { &mut self.too_new }) += 1;
         }
     }
 
@@ -338,7 +338,7 @@ mod tests {
                 check.left.insert([receipt; 32], stored);
             }
             // The log holds the last two, and its checkpoint covers the first of these.
-            (0..).zip([4, 5, 6]).for_each(|(place, leaf)| check.meet(&[leaf; 32], place, 1));
+            (0..).zip([4, 5, 6]).for_each(|(offset, leaf)| check.meet(&[leaf; 32], offset, 1));
             check.settle((begun, ended), follows_another);
             assert_eq!((check.standing, check.too_new, check.elsewhere), found);
             let left: Vec<String> = check.missing().into_iter().map(|stored| stored.receipt).collect();

@@ -90,8 +90,8 @@ fn read_log(
     let mut line = Vec::new();
     let mut next = |line: &mut Vec<u8>| {
         line.clear();
-        let taken = out.by_ref().take(4 * MESSAGE_BYTES_MAX as u64).read_until(b'\n', line);
-        taken.map_err(|error| CliError::io("portcullis-node", error))
+        let length = out.by_ref().take(4 * MESSAGE_BYTES_MAX as u64).read_until(b'\n', line);
+        length.map_err(|error| CliError::io("portcullis-node", error))
     };
     next(&mut line)?;
     let head: Head = serde_json::from_slice(&line).map_err(|error| wrong(format!("the directory's log: {error}")))?;

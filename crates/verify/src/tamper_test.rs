@@ -150,8 +150,8 @@ fn tamper(rng: &mut Rng, leaves: &mut Vec<RawLeaf>) -> &'static str {
 #[test]
 fn t09_a_fully_rewritten_export_is_detected_by_our_and_independent_verifiers() {
     // Use tmpfs if there is one: a thousand exports sync eight thousand files.
-    let place = Some(Path::new("/dev/shm")).filter(|place| place.is_dir()).map(Path::to_path_buf);
-    let temp = tempfile::tempdir_in(place.unwrap_or_else(std::env::temp_dir)).expect("directory");
+    let tmpfs = Some(Path::new("/dev/shm")).filter(|tmpfs| tmpfs.is_dir()).map(Path::to_path_buf);
+    let temp = tempfile::tempdir_in(tmpfs.unwrap_or_else(std::env::temp_dir)).expect("directory");
     let (log_key, trust) = (key(1), Trust::of_log(key(1).verifier()));
     let vkey = log_key.verifier().to_string();
     let leaves = log(LEAVES);
@@ -223,19 +223,19 @@ fn tree_of(leaves: &[RawLeaf]) -> MemoryBackedTree<Sha256, Vec<u8>> {
 }
 
 /// Whether a log extends a saved checkpoint, according to two independent crates. None if the key did not sign the log.
-fn independent_consistency(leaves: &[RawLeaf], note: &Note, vkey: &str, kept: &RootHash<Sha256>) -> Option<[bool; 2]> {
+fn independent_consistency(leaves: &[RawLeaf], note: &Note, vkey: &str, saved_root: &RootHash<Sha256>) -> Option<[bool; 2]> {
     let checkpoint = independent_read(note.to_string().as_bytes(), vkey)?;
     let (size, tree, stored) = (checkpoint.size(), tree_of(leaves), Stored::of(leaves));
     let root = tree_hash(size, &stored).ok()?;
     let is_signed = tree.len() == size && root == *checkpoint.hash() && tree.root().as_bytes().as_slice() == root.0;
-    let proof = match size.checked_sub(kept.num_leaves()) {
+    let proof = match size.checked_sub(saved_root.num_leaves()) {
         Some(additions) => tree.prove_consistency(usize::try_from(additions).ok()?),
         None => ConsistencyProof::try_from_bytes(Vec::new()).ok()?,
     };
-    let old = tlog_tiles::Hash(kept.as_bytes().as_slice().try_into().ok()?);
-    let proven = prove_tree(size, kept.num_leaves(), &stored);
-    let proven = proven.and_then(|proof| check_tree(&proof, size, root, kept.num_leaves(), old));
-    is_signed.then_some([tree.root().verify_consistency(kept, &proof).is_ok(), proven.is_ok()])
+    let old = tlog_tiles::Hash(saved_root.as_bytes().as_slice().try_into().ok()?);
+    let proven = prove_tree(size, saved_root.num_leaves(), &stored);
+    let proven = proven.and_then(|proof| check_tree(&proof, size, root, saved_root.num_leaves(), old));
+    is_signed.then_some([tree.root().verify_consistency(saved_root, &proof).is_ok(), proven.is_ok()])
 }
 
 /// Renumbers and retimes events as the log would, leaving no trace of removed ones.
@@ -297,11 +297,11 @@ fn t09_a_signed_fork_or_rollback_is_detected_with_a_saved_checkpoint() {
     let (mut rng, mut found) = (Rng(3), BTreeMap::new());
     for turn in 0..TRIES {
         let size = 2 + rng.below(LEAVES - 2);
-        let kept = tree_of(&leaves[..size as usize]).root();
+        let saved_root = tree_of(&leaves[..size as usize]).root();
         let seen = remembered::Checkpoint { size, root: read(&leaves[..size as usize], size).root() };
         assert_eq!(compare(&read(&leaves, size), Some(seen)).ok(), Some(Seen::Before(seen)), "the true log");
         assert_eq!(
-            independent_consistency(&leaves, &note, &vkey, &kept),
+            independent_consistency(&leaves, &note, &vkey, &saved_root),
             Some([true; 2]),
             "the true log, by independent code"
         );
@@ -314,7 +314,7 @@ fn t09_a_signed_fork_or_rollback_is_detected_with_a_saved_checkpoint() {
         let ours = compare(&read(&other, size), Some(seen)).ok();
         assert_eq!(ours, (how == "an old state").then_some(Seen::Later(seen)), "try {turn}: {how}");
         assert_eq!(
-            independent_consistency(&other, &note, &vkey, &kept),
+            independent_consistency(&other, &note, &vkey, &saved_root),
             Some([false; 2]),
             "try {turn}: {how}, by independent code"
         );

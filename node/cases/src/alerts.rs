@@ -154,7 +154,7 @@ impl AlertService {
         admitted: &Admitted,
         request: message::AcknowledgeSafetyAlertRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
+        let (id_of_request, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
         bounded("inspections", request.inspections.len(), INSPECTIONS_MAX)?;
         if request.inspections.is_empty() {
             return Err(Invalid::new("inspections", "is empty: give those of an alert".into()).into());
@@ -164,7 +164,7 @@ impl AlertService {
             let batch = self.acknowledgement_batch(admitted, &request.inspections).await?;
             match self
                 .writer
-                .write_entries_audited(admitted, EventKind::CaseWrite, own, &request_bytes[..], batch)
+                .write_entries_audited(admitted, EventKind::CaseWrite, id_of_request, &request_bytes[..], batch)
                 .await
             {
                 Err(error) if is_conflict(&error) => {}

@@ -42,13 +42,13 @@ impl CaseService {
         admitted: &Admitted,
         request: message::CreateCaseRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, caller) = (request_id(&request.request_id)?, &admitted.caller);
+        let (id_of_request, caller) = (request_id(&request.request_id)?, &admitted.caller);
         let stamp = Stamp { by: caller.user.clone(), at: admitted.at };
         let details =
             Codes::new(&self.groups, &self.gate).with_usual_term(present("details", request.details.as_ref())?)?;
         let details = details_from(&details, &stamp);
         let mut details = details.map_err(|error| error.within("details"))?;
-        let (id, kind) = (RecordId::of_request(own), details.kind());
+        let (id, kind) = (RecordId::of_request(id_of_request), details.kind());
         if worked_by(kind) != function {
             return Err(Invalid::new(
                 "details",
@@ -102,7 +102,7 @@ impl CaseService {
         let draft = self.case_writer.case_draft(admitted, Heading { level, labels, ..heading }, &case).await?;
         change_answer(
             self.case_writer
-                .write_case(admitted, (own, self.case_writer.request_digest(&request)), (draft, None), Vec::new())
+                .write_case(admitted, (id_of_request, self.case_writer.request_digest(&request)), (draft, None), Vec::new())
                 .await?,
             warnings,
         )

@@ -129,7 +129,7 @@ impl CaseService {
         admitted: &Admitted,
         request: message::EscalateHitRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, hit) = (request_id(&request.request_id)?, hit_named(&request.lookout, request.partner_hit)?);
+        let (id_of_request, hit) = (request_id(&request.request_id)?, hit_named(&request.lookout, request.partner_hit)?);
         let why = reason("reason", &request.reason)?;
         let seen = self.case_reader.case_by_id(admitted, record_id(&request.id)?).await?;
         self.may_work(admitted, &seen, Function::SecondaryInspect)?;
@@ -150,7 +150,7 @@ impl CaseService {
         let draft = self.case_writer.file_draft(admitted, Heading::after(seen.header), &file).await?;
         let records = vec![(draft, Some(request.expected_version))];
         change_answer(
-            self.case_writer.write_cases(admitted, (own, self.case_writer.request_digest(&request)), records).await?,
+            self.case_writer.write_cases(admitted, (id_of_request, self.case_writer.request_digest(&request)), records).await?,
             Vec::new(),
         )
     }

@@ -34,7 +34,7 @@ impl CaseService {
     pub(crate) async fn check_named_record(
         &self,
         admitted: &Admitted,
-        own: &RecordHeader,
+        case_header: &RecordHeader,
         case: &Case,
         step: &mut Step,
     ) -> Result<(), ApiError> {
@@ -51,7 +51,7 @@ impl CaseService {
                 let header = header.filter(|it| it.kind != RecordKind::Redress).ok_or(ApiError::NoRecord)?;
                 *version = if *version == 0 { header.version } else { *version };
                 let changed = store.version(header.dataset, id, *version).await?;
-                if *version == 1 || changed.is_none_or(|it| it.header.updated.at < own.created.at) {
+                if *version == 1 || changed.is_none_or(|it| it.header.updated.at < case_header.created.at) {
                     return invalid(
                         "record",
                         "has no such change since this case was opened: correct the record first",
@@ -80,15 +80,15 @@ impl CaseService {
         admitted: &Admitted,
         request: message::OverrideMatchRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, lookout) =
+        let (id_of_request, lookout) =
             (request_id(&request.request_id)?, present("lookout", optional_id("lookout", &request.lookout)?)?);
         let seen = self.case_reader.case_by_id(admitted, record_id(&request.id)?).await?;
         let function = worked_by(seen.header.kind);
         let worker = self.gate.with_function(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
         self.may_work(&worker, &seen, function)?;
-        let (second, mut file) = (follow_up(own, lookout), seen.file());
+        let (override_request_id, mut file) = (follow_up(id_of_request, lookout), seen.file());
         let (override_request, id) =
-            (self.override_for(admitted, second, lookout, &file.case, &request).await?, OverrideId::of_request(second));
+            (self.override_for(admitted, override_request_id, lookout, &file.case, &request).await?, OverrideId::of_request(override_request_id));
         if is_current(&seen, request.expected_version)? {
             if self.case_reader.override_in_force(admitted, file.case.match_mut(lookout)?).await?.is_some() {
                 return Err(Invalid::new("lookout", "already has an override from this case".into()).into());
@@ -103,7 +103,7 @@ impl CaseService {
             .case_writer
             .write_case(
                 &worker,
-                (own, self.case_writer.request_digest(&request)),
+                (id_of_request, self.case_writer.request_digest(&request)),
                 (draft, Some(request.expected_version)),
                 Vec::new(),
             )
@@ -122,7 +122,7 @@ impl CaseService {
     async fn override_for(
         &self,
         admitted: &Admitted,
-        own: RequestId,
+        id_of_request: RequestId,
         lookout: RecordId,
         case: &Case,
         request: &message::OverrideMatchRequest,
@@ -136,7 +136,7 @@ impl CaseService {
         let (wanted, person) =
             (self.records.open(&record)?, self.case_reader.shown_people(case).await?.pop().unwrap_or_default());
         let mut override_request = message::RecordOverrideRequest {
-            request_id: own.to_string(),
+            request_id: id_of_request.to_string(),
             lookout: lookout.to_string(),
             expected_version: record.header.version,
             name: person.name,
@@ -144,7 +144,7 @@ impl CaseService {
             birth_date: person.birth_date.map(|date| date.to_string()).unwrap_or_default(),
             documents: person.document.into_iter().map(|document| document.number).collect(),
             reason: reason("reason", &request.reason)?,
-            expires: given(&request.expires).map_or_else(|| own.time().years_later(1).rfc3339_seconds(), String::from),
+            expires: given(&request.expires).map_or_else(|| id_of_request.time().years_later(1).rfc3339_seconds(), String::from),
         };
         let check = |override_request: &message::RecordOverrideRequest| {
             let content = override_from(override_request)?;
@@ -172,7 +172,7 @@ impl CaseService {
             if found.verdict != MatchVerdict::Confirmed {
                 continue;
             }
-            let met = Met {
+            let notice = Met {
                 dataset: DATASET,
                 id: found.lookout,
                 version: found.version,
@@ -182,7 +182,7 @@ impl CaseService {
                 question: case.encounter.unwrap_or(admitted.request),
             };
             let (slot, envelope) =
-                (found.lookout.slot(), of_the_cluster(Command::TellOwners(TellOwners { met: vec![met] })));
+                (found.lookout.slot(), of_the_cluster(Command::TellOwners(TellOwners { met: vec![notice] })));
             self.store.catch_up(Some(found.lookout), admitted.left()? / 2).await?;
             let group = self.groups.get(self.shards.routing()?.holder(slot)?.id())?;
             if let Outcome::Refused(refusal) = group.propose(&envelope, admitted.left()? / 2).await? {

@@ -37,8 +37,8 @@ type Records = Vec<(Draft, Option<u64>)>;
 /// A pending change to one case.
 struct Change<'a> {
     requested: &'a message::MemberChange,
-    /// Its place in a request about a party.
-    place: Option<usize>,
+    /// Its index in a request about a party; None in a request about one case.
+    member_index: Option<usize>,
     seen: SeenCase,
     file: CaseFile,
     is_current: bool,
@@ -71,9 +71,9 @@ impl Change<'_> {
 
     /// In a party, a warning says which case it is about.
     fn warning(&self, message::Warning { field, text }: message::Warning) -> message::Warning {
-        match self.place {
-            Some(place) => message::Warning {
-                field: format!("members[{place}].{field}"),
+        match self.member_index {
+            Some(member_index) => message::Warning {
+                field: format!("members[{member_index}].{field}"),
                 text: format!("case {}: {text}", self.seen.case.number),
             },
             None => message::Warning { field, text },
@@ -81,9 +81,9 @@ impl Change<'_> {
     }
 }
 
-fn of_member(error: ApiError, place: Option<usize>) -> ApiError {
-    match place {
-        Some(place) => within(error, &format!("members[{place}]")),
+fn of_member(error: ApiError, member_index: Option<usize>) -> ApiError {
+    match member_index {
+        Some(member_index) => within(error, &format!("members[{member_index}]")),
         None => error,
     }
 }
@@ -130,22 +130,22 @@ impl CaseService {
         admitted: &Admitted,
         request: message::ChangePartyRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, content) = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
+        let (id_of_request, content) = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
         if !(1..=TRAVELLERS_MAX).contains(&request.members.len()) {
             return Err(Invalid::new("members", format!("give 1 to {TRAVELLERS_MAX} inspections")).into());
         }
         let (mut changes, mut ids) = (Vec::<Change<'_>>::new(), BTreeSet::new());
-        for (place, requested) in request.members.iter().enumerate() {
-            let change = self.begin_change(function, admitted, requested, Some(place)).await;
-            let change = change.map_err(|error| of_member(error, Some(place)))?;
+        for (member_index, requested) in request.members.iter().enumerate() {
+            let change = self.begin_change(function, admitted, requested, Some(member_index)).await;
+            let change = change.map_err(|error| of_member(error, Some(member_index)))?;
             if !change.seen.travels_with(&changes.first().unwrap_or(&change).seen) || !ids.insert(change.seen.header.id)
             {
                 let reason = "must be an inspection of the same party, and be given once".into();
-                return Err(Invalid::new(format!("members[{place}].id"), reason).into());
+                return Err(Invalid::new(format!("members[{member_index}].id"), reason).into());
             }
             changes.push(change);
         }
-        Box::pin(self.apply_changes(function, admitted, own, content, changes)).await
+        Box::pin(self.apply_changes(function, admitted, id_of_request, content, changes)).await
     }
 
     pub(crate) async fn change_as(
@@ -154,11 +154,11 @@ impl CaseService {
         admitted: &Admitted,
         request: message::ChangeCaseRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, content) = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
+        let (id_of_request, content) = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
         let message::ChangeCaseRequest { id, expected_version, steps, .. } = request;
         let requested = message::MemberChange { id, expected_version, steps };
         let change = self.begin_change(function, admitted, &requested, None).await?;
-        Box::pin(self.apply_changes(function, admitted, own, content, vec![change])).await
+        Box::pin(self.apply_changes(function, admitted, id_of_request, content, vec![change])).await
     }
 
     async fn begin_change<'a>(
@@ -166,7 +166,7 @@ impl CaseService {
         function: Function,
         admitted: &Admitted,
         requested: &'a message::MemberChange,
-        place: Option<usize>,
+        member_index: Option<usize>,
     ) -> Result<Change<'a>, ApiError> {
         if !(1..=STEPS_MAX).contains(&requested.steps.len()) {
             return Err(Invalid::new("steps", format!("give 1 to {STEPS_MAX} steps")).into());
@@ -179,7 +179,7 @@ impl CaseService {
         }
         Ok(Change {
             requested,
-            place,
+            member_index,
             file: seen.file(),
             is_current: is_current(&seen, requested.expected_version)?,
             seen,
@@ -190,7 +190,7 @@ impl CaseService {
         &self,
         function: Function,
         admitted: &Admitted,
-        own: RequestId,
+        id_of_request: RequestId,
         content: Token,
         changes: Vec<Change<'_>>,
     ) -> Reply<message::ChangeResponse> {
@@ -209,7 +209,7 @@ impl CaseService {
                 let next = Box::pin(next).await;
                 // Only a request about a party requires the class of admission and a reason here. A request about one
                 // case gets a warning at sign-off instead.
-                let is_strict = change.place.is_some() && matches!(requested.step, Some(RequestedStep::Conclude(_)));
+                let is_strict = change.member_index.is_some() && matches!(requested.step, Some(RequestedStep::Conclude(_)));
                 let next = match next {
                     Ok(file) if is_strict => match require_complete(admitted, &file.case) {
                         Ok(()) => Box::pin(self.require_reason(admitted, &file.case)).await.map(|()| file),
@@ -217,7 +217,7 @@ impl CaseService {
                     },
                     other => other,
                 };
-                change.file = next.map_err(|error| of_member(within(error, &format!("steps[{at}]")), change.place))?;
+                change.file = next.map_err(|error| of_member(within(error, &format!("steps[{at}]")), change.member_index))?;
             }
         }
         let mut writes = Vec::new();
@@ -225,18 +225,18 @@ impl CaseService {
             let (lead, mut records) = (batch[0].seen.header.id, Vec::new());
             for change in batch {
                 let (own_records, notes) =
-                    self.records_of(admitted, own, change).await.map_err(|it| of_member(it, change.place))?;
+                    self.records_of(admitted, id_of_request, change).await.map_err(|it| of_member(it, change.member_index))?;
                 records.extend(own_records);
                 warnings.extend(notes.into_iter().map(|it| change.warning(it)));
                 let (seen, file) = (&change.seen, &change.file);
                 records.extend(self.share_vehicle_verdicts(admitted, function, seen, file, &mut companions).await?);
             }
-            writes.push((if lead == first { own } else { follow_up(own, lead) }, records));
+            writes.push((if lead == first { id_of_request } else { follow_up(id_of_request, lead) }, records));
         }
         let mut answer = None;
         for (request, records) in writes {
             let outcome = self.case_writer.write_cases(admitted, (request, content), records).await?;
-            if request == own {
+            if request == id_of_request {
                 answer = Some(outcome);
             }
         }
@@ -274,7 +274,7 @@ impl CaseService {
                     .await?;
                 let next = if is_officer { "decide the hit first" } else { "send the inspection back" };
                 let reason = format!("a partner has reported a new hit, now stored in the case: read it, and {next}");
-                refusal.get_or_insert(of_member(Invalid::new("steps", reason).into(), change.place));
+                refusal.get_or_insert(of_member(Invalid::new("steps", reason).into(), change.member_index));
             }
         }
         refusal.map_or(Ok(warnings), Err)

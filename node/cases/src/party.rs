@@ -117,9 +117,9 @@ impl CaseService {
         let Companions { mut members, incomplete } = self.companions(admitted, seen).await;
         let headers = members.iter().map(|it| it.header.clone()).collect();
         // A warning that was found after the referral is stored only with the traveller who was screened.
-        if let Some(Of::Secondary(own)) = body.details.as_mut().and_then(|it| it.of.as_mut()) {
+        if let Some(Of::Secondary(inspection_details)) = body.details.as_mut().and_then(|it| it.of.as_mut()) {
             let others = members.iter().filter(|it| it.case.state.is_open()).filter_map(SeenCase::inspection);
-            others.flat_map(|it| &it.safety).for_each(|code| warn_of_companion(&mut own.safety, code));
+            others.flat_map(|it| &it.safety).for_each(|code| warn_of_companion(&mut inspection_details.safety, code));
         }
         members.push(seen.clone());
         let mut party = message::CaseParty { incomplete, ..self.party_summary(admitted, &mut members).await? };

@@ -49,12 +49,12 @@ impl Roster {
     }
 
     /// The party with a member as now described, and that member's position.
-    fn around(&mut self, id: RecordId, case: &Case) -> Option<(Referred, usize)> {
-        let (Details::Secondary(inspection), own) = (&case.details, self.travellers.iter().position(|it| it.0 == id)?)
+    fn party_with(&mut self, id: RecordId, case: &Case) -> Option<(Referred, usize)> {
+        let (Details::Secondary(inspection), member_index) = (&case.details, self.travellers.iter().position(|it| it.0 == id)?)
         else {
             return None;
         };
-        self.travellers[own].1 = traveller_of(case)?;
+        self.travellers[member_index].1 = traveller_of(case)?;
         let party = Referred {
             encounter: inspection.crossing.encounter,
             direction: inspection.crossing.direction,
@@ -64,7 +64,7 @@ impl Roster {
             plate: inspection.crossing.plate.clone().unwrap_or_default(),
             conveyance: inspection.crossing.conveyance.clone().unwrap_or_default(),
         };
-        Some((party, own))
+        Some((party, member_index))
     }
 }
 
@@ -117,7 +117,7 @@ impl CaseService {
         id: RecordId,
         file: &mut CaseFile,
     ) -> Result<bool, ApiError> {
-        let Some((party, own)) = roster.around(id, &file.case) else { return Ok(false) };
+        let Some((party, member_index)) = roster.party_with(id, &file.case) else { return Ok(false) };
         let key = (party, depth);
         let findings = match (roster.last.take().filter(|(last, _)| *last == key), depth) {
             (Some((_, findings)), _) => findings,
@@ -127,7 +127,7 @@ impl CaseService {
                 self.inspector.screen_referred(admitted, &key.0).await
             }
         };
-        let has_new_hit = findings.add_to(file, own, PARTNER_HITS_MAX)?;
+        let has_new_hit = findings.add_to(file, member_index, PARTNER_HITS_MAX)?;
         roster.last = Some((key, findings));
         Ok(has_new_hit)
     }

@@ -38,7 +38,7 @@ impl CaseService {
         request: message::TimelineRequest,
     ) -> Reply<message::TimelineResponse> {
         let (person, mut page) = (person_of(&request)?, Page::new(request.page_size)?);
-        let [history, viewer, advance] = [Function::QueryHistory, Function::RecordView, Function::ManifestView]
+        let [history, viewer, manifest_viewer] = [Function::QueryHistory, Function::RecordView, Function::ManifestView]
             .map(|it| self.gate.with_function(admitted, it));
         let mut walk = viewer.as_ref().map_or_else(
             || self.case_reader.walk_cases(admitted, &[], (None, None)),
@@ -47,7 +47,7 @@ impl CaseService {
         if history.is_some() {
             walk = self.case_reader.with_crossings(walk, &person);
         }
-        if advance.is_some() {
+        if manifest_viewer.is_some() {
             walk.tokens.extend(ManifestReader::manifest_keys(&person).iter().map(|key| self.records.case_token(key)));
         }
         walk.after = self.case_reader.timed_place(&request.page_token)?;
@@ -65,7 +65,7 @@ impl CaseService {
                     seen.header.clone(),
                     message::TimelineEntry { crossing: Some(crossing_message(seen)), ..Default::default() },
                 )
-            } else if let Some(reader) = advance.as_ref().filter(|_| row.dataset == Dataset::Apis) {
+            } else if let Some(reader) = manifest_viewer.as_ref().filter(|_| row.dataset == Dataset::Apis) {
                 let Some(entry) = self.manifests.see_apis_record::<Passenger>(reader, walk.record(row).await?)? else {
                     continue;
                 };
@@ -99,7 +99,7 @@ impl CaseService {
         );
         unchecked.extend(history.is_none().then(|| "crossings: they need the function query-history".into()));
         unchecked.extend(viewer.is_none().then(|| "cases: they need the function record-view".into()));
-        if (advance.is_none() || is_closed(&Dataset::Apis)) && self.manifests.has_flights().await? {
+        if (manifest_viewer.is_none() || is_closed(&Dataset::Apis)) && self.manifests.has_flights().await? {
             unchecked.push("manifests: they need the function manifest-view and the dataset apis".into());
         }
         let next_page_token = self.case_reader.timed_token(next)?;

@@ -102,7 +102,7 @@ fn a_table_is_read_whatever_its_sheet_is_called_and_wherever_its_names_are() {
 }
 
 #[test]
-fn a_number_is_found_behind_a_prefix_and_noticed_among_the_kinds() {
+fn a_document_number_is_found_behind_a_prefix_and_reported_in_the_type_column() {
     assert_eq!(column(screening("Passport\nP-K1002003\n"), "document"), ["P-K1002003+K1002003"]);
     let table = screening(
         "Name,Nature and number of identity document,\nA,Passport,X7712345\nB,Passport,X7712346\nC,Passport K1002003,\n",

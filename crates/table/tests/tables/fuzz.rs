@@ -43,17 +43,17 @@ pub fn mutated(valid: &[u8], script: &[u8]) -> Vec<u8> {
 /// control character.
 pub fn check(bytes: &[u8], choice: u8) {
     let purpose = if choice < 64 { Purpose::Storing } else { Purpose::Screening };
-    let said = match open(bytes, purpose, &options()) {
+    let message = match open(bytes, purpose, &options()) {
         Err(error) => error.to_string(),
         Ok(table) => {
-            let (count, said) = (table.row_count(), table.columns().to_string() + &table.warnings().concat());
+            let (count, message) = (table.row_count(), table.columns().to_string() + &table.warnings().concat());
             let rows: Vec<Row> = table.map(Result::unwrap).collect();
             assert_eq!(rows.len() as u64, count);
             assert!(rows.chunk_by(|a, b| a.sheet == b.sheet).all(|rows| rows.is_sorted_by_key(|row| row.number)));
-            said
+            message
         }
     };
-    assert!(!said.contains(char::is_control), "{said:?}");
+    assert!(!message.contains(char::is_control), "{message:?}");
 }
 
 #[test]

@@ -93,7 +93,7 @@ fn months_are_read_in_the_major_languages() {
 }
 
 #[test]
-fn a_name_of_two_months_is_not_guessed() {
+fn an_ambiguous_month_name_is_not_guessed() {
     let cells = ["9 lip 1968", "9 listopada 1968"];
     assert_eq!(read("dob", &cells), ["1968-06-09+1968-07-09", "1968-10-09+1968-11-09"]);
     assert_eq!(column(open(text("dob", &cells), Purpose::Storing, &options()).unwrap(), "dob"), cells);
@@ -113,7 +113,7 @@ fn a_cell_may_list_birth_dates_and_ranges() {
         ("около 1970", "circa 1970"),
         ("Jan 2, 1970, 12:00", "1970-01-02"),
         ("22 - 01 - 1970", "1970-01-22"),
-        // What is no date stays, for the caller to report.
+        // Text that is not a date is kept, for the caller to report.
         ("1 or 2 May 1970", "1+1970-05-02"),
         ("a) 1970 b) spring", "1970+spring"),
         ("a) 1970 b) unknown", "1970+unknown"),

@@ -64,7 +64,7 @@ fn a_formula_without_a_result_is_not_an_empty_cell() {
 }
 
 #[test]
-fn a_formula_whose_result_is_zero_has_none() {
+fn a_formula_result_of_zero_counts_as_missing() {
     for formula in ["<f>A1</f><v>0</v>", "<f>A1</f><v>0.0</v>"] {
         let row = screening(edited("<v>533401372991</v>", formula)).read().unwrap().unwrap();
         assert!(row.problems[0].reason.contains("formula without a result"));

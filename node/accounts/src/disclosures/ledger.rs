@@ -53,7 +53,7 @@ struct Wanted {
 
 /// An audit event with a disclosure.
 struct Found {
-    met: MergedLeaf,
+    merged: MergedLeaf,
     recorded: UnixMillis,
     disclosure: Disclosure,
 }
@@ -68,9 +68,9 @@ impl Wanted {
         let component = component.map_err(|error| Invalid::new("component", error.reason))?;
         // Use the most selective index first.
         let of_component = component.as_ref().map(|component| Way::Component(component.to_string()));
-        let way = record.map(Way::Record).or(agency.clone()).or(of_component).unwrap_or(Way::All);
+        let index_key = record.map(Way::Record).or(agency.clone()).or(of_component).unwrap_or(Way::All);
         Ok(Self {
-            way,
+            way: index_key,
             record,
             agency,
             component,
@@ -80,7 +80,7 @@ impl Wanted {
         })
     }
 
-    fn is(&self, disclosure: &Disclosure, record: &DisclosedRecord) -> bool {
+    fn matches(&self, disclosure: &Disclosure, record: &DisclosedRecord) -> bool {
         self.record.is_none_or(|wanted| wanted.0 == record.id)
             && self.agency.as_ref().is_none_or(|wanted| *wanted == Way::to_agency(&disclosure.to.agency))
             && self.component.as_ref().is_none_or(|wanted| wanted.as_str() == record.component)
@@ -104,15 +104,15 @@ impl DisclosureService {
         let (found, next) = self.disclosures(&logs, &wanted, &from, limit).await?;
         let (mut redaction, mut entries, mut named) = (self.redactor.redaction(admitted), Vec::new(), Vec::new());
         for found in &found {
-            for record in found.disclosure.records.iter().filter(|record| wanted.is(&found.disclosure, record)) {
+            for record in found.disclosure.records.iter().filter(|record| wanted.matches(&found.disclosure, record)) {
                 if sees(&reader, record) && redaction.sees(RecordId(record.id)).await? {
                     entries.extend(found.entry(record, wanted.for_subject));
                     named.push(RecordId(record.id));
                 }
             }
         }
-        let mut places = next.into_iter();
-        let (next, next_added, behind) = (places.next(), places.collect(), logs.lagging_names());
+        let mut positions = next.into_iter();
+        let (next, next_added, behind) = (positions.next(), positions.collect(), logs.lagging_names());
         let body = message::ListDisclosuresResponse { entries, next, next_added, behind, audit: None };
         let event = admitted.event(DISCLOSURE_LIST.kind);
         let payload = EventPayload { beside: Beside::of(named, Vec::new()), ..admitted.payload() };
@@ -127,35 +127,35 @@ impl DisclosureService {
         from: &[u64],
         limit: usize,
     ) -> Result<(Vec<Found>, Vec<u64>), ApiError> {
-        let mut among = logs.within(wanted.since, wanted.until).await?;
-        for (range, from) in among.iter_mut().zip(from) {
+        let mut ranges = logs.within(wanted.since, wanted.until).await?;
+        for (range, from) in ranges.iter_mut().zip(from) {
             range.start = range.start.max(*from);
         }
         // The attempts of an event are close in time, so a list of recent entries does not need the archive.
-        let around = logs.within(wanted.since.map(|since| since.before(ATTEMPTS_MS)), None).await?;
+        let attempt_ranges = logs.within(wanted.since.map(|since| since.before(ATTEMPTS_MS)), None).await?;
         let (way, mut found, mut looked_at, mut entries) = ([self.way(&wanted.way)], Vec::new(), 0, 0);
-        let mut reading = logs.read(&way, among, Order::OldestFirst);
+        let mut reading = logs.read(&way, ranges, Order::OldestFirst);
         loop {
-            let (mut places, mut reads) = (vec![reading.places()], Vec::new());
+            let (mut positions, mut reads) = (vec![reading.places()], Vec::new());
             while reads.len() < BATCH.min(limit + 1 - found.len())
-                && let Some(met) = reading.next().await?
+                && let Some(merged) = reading.next().await?
             {
-                places.push(reading.places());
-                reads.push(self.disclosure(logs, around.as_slice(), wanted, met));
+                positions.push(reading.places());
+                reads.push(self.disclosure(logs, attempt_ranges.as_slice(), wanted, merged));
             }
             if reads.is_empty() {
                 return Ok((found, Vec::new()));
             }
-            for (one, place) in try_join_all(reads).await?.into_iter().zip(places) {
+            for (one, position) in try_join_all(reads).await?.into_iter().zip(positions) {
                 // One event may disclose a page of records. The response and its audit event name every one, so entries
                 // are limited too.
                 if found.len() == limit || entries >= PAGE_MAX || looked_at == LOOKED_AT_MAX {
-                    return Ok((found, place));
+                    return Ok((found, position));
                 }
                 looked_at += 1;
                 if let Some(one) = one {
                     entries +=
-                        one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
+                        one.disclosure.records.iter().filter(|record| wanted.matches(&one.disclosure, record)).count();
                     found.push(one);
                 }
             }
@@ -171,24 +171,24 @@ impl DisclosureService {
     async fn disclosure(
         &self,
         logs: &Logs,
-        around: &[Range<u64>],
+        attempt_ranges: &[Range<u64>],
         wanted: &Wanted,
-        met: MergedLeaf,
+        merged: MergedLeaf,
     ) -> Result<Option<Found>, ApiError> {
-        let leaf = open(&met)?;
+        let leaf = decode_leaf(&merged)?;
         let (way, mut attempts) = ([self.way(&Way::Event(leaf.header.id))], Vec::new());
-        let mut reading = logs.read(&way, around.iter().cloned(), Order::OldestFirst);
+        let mut reading = logs.read(&way, attempt_ranges.iter().cloned(), Order::OldestFirst);
         while attempts.len() < ATTEMPTS_MAX
             && let Some(attempt) = reading.next().await?
         {
-            attempts.push(((attempt.group, attempt.index), open(&attempt)?.header.verdict));
+            attempts.push(((attempt.group, attempt.index), decode_leaf(&attempt)?.header.verdict));
         }
-        if !leaf.is_within(wanted.since, wanted.until) || ledger::entry(attempts) != Some((met.group, met.index)) {
+        if !leaf.is_within(wanted.since, wanted.until) || ledger::entry(attempts) != Some((merged.group, merged.index)) {
             return Ok(None);
         }
         // An entry is part of the event's payload, and is deleted with it when its retention ends.
-        let disclosure = self.reader.decrypt_event(met.index, &met.stored)?.1.and_then(|payload| payload.disclosure);
-        Ok(disclosure.map(|disclosure| Found { met, recorded: UnixMillis(leaf.recorded_ms), disclosure }))
+        let disclosure = self.reader.decrypt_event(merged.index, &merged.stored)?.1.and_then(|payload| payload.disclosure);
+        Ok(disclosure.map(|disclosure| Found { merged, recorded: UnixMillis(leaf.recorded_ms), disclosure }))
     }
 }
 
@@ -197,7 +197,7 @@ fn sees(reader: &Reader, record: &DisclosedRecord) -> bool {
     AgencyId::new(&record.component).is_ok_and(|component| reader.viewer().sees_own_of(&component))
 }
 
-fn open(MergedLeaf { group, index, stored, .. }: &MergedLeaf) -> Result<Leaf, ApiError> {
+fn decode_leaf(MergedLeaf { group, index, stored, .. }: &MergedLeaf) -> Result<Leaf, ApiError> {
     stored.open(*index).map_err(|error| ApiError::Internal(format!("leaf {index} of {group}: {error}")))
 }
 
@@ -208,10 +208,10 @@ impl Found {
             true => entry_to(&told(&self.disclosure, record)?, record),
             false => entry_to(&self.disclosure, record),
         };
-        let (group, receipt) = (groups::told(self.met.group), Receipt(self.met.stored.hash()).to_string());
+        let (group, receipt) = (groups::told(self.merged.group), Receipt(self.merged.stored.hash()).to_string());
         Some(message::DisclosureEntry {
             group,
-            index: self.met.index,
+            index: self.merged.index,
             receipt,
             entered_at: self.recorded.rfc3339(),
             ..entry

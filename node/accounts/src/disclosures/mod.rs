@@ -41,7 +41,7 @@ use raft::groups::Groups;
 
 use crate::people::{PeopleReader, page_after};
 
-fn of(case: &DisclosureCase) -> ResultRef {
+fn reference_to(case: &DisclosureCase) -> ResultRef {
     audit_reference(case.id, case.version)
 }
 
@@ -172,11 +172,11 @@ impl DisclosureService {
         admitted: &Admitted,
         request: message::RequestDisclosureRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let (own, text) = (request_id(&request.request_id)?, case_text_from(&request)?);
+        let (id_of_request, text) = (request_id(&request.request_id)?, case_text_from(&request)?);
         let record = self.reader.get_visible(admitted, id("record", &request.record)?).await?.get().header.id;
         let plain = codec::encode(&text).map_err(|error| ApiError::Internal(error.to_string()))?;
         let content = self.records.keys().ring().content(&[&record.0[..], &plain].concat());
-        let scope = Scope::DisclosureCase(DisclosureCase::id_of(own));
+        let scope = Scope::DisclosureCase(DisclosureCase::id_of(id_of_request));
         let text = self.records.keys().seal(scope, &plain).map_err(|error| unopened("a case", &error))?;
         self.writer
             .change_privileges(DISCLOSURE_REQUEST, admitted, &request.request_id, |event| {
@@ -205,7 +205,7 @@ impl DisclosureService {
         admitted: &Admitted,
         request: message::UseDisclosureRequest,
     ) -> Result<Released<message::DisclosedRecord>, ApiError> {
-        let (own, case) = (request_id(&request.request_id)?, id("case", &request.case)?);
+        let (id_of_request, case) = (request_id(&request.request_id)?, id("case", &request.case)?);
         let (case, text) = self.case(admitted, case).await?;
         let used = case.used.as_ref().map(|used| used.record_version);
         let record = self.of_version(admitted, &case, used).await?;
@@ -229,11 +229,11 @@ impl DisclosureService {
             },
             records: vec![self.as_disclosed(&record)?],
         };
-        let event = self.disclosing_event(DISCLOSURE_USE, admitted, own, disclosure)?;
+        let event = self.disclosing_event(DISCLOSURE_USE, admitted, id_of_request, disclosure)?;
         let (id, record_version) = (case.id, record.header.version);
         let command = Command::UseDisclosure(UseDisclosure { case: id, record_version, event });
         self.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
-        let changed = match self.writer.propose(GroupId::Directory, admitted, own, command).await? {
+        let changed = match self.writer.propose(GroupId::Directory, admitted, id_of_request, command).await? {
             Outcome::Changed(changed) => changed,
             Outcome::Refused(refusal) => return Err(refusal.into()),
             other => return Err(ApiError::Internal(format!("a disclosure was answered with {}", other.name()))),
@@ -292,7 +292,7 @@ impl DisclosureService {
         }
         let (case, text) = self.case(admitted, id("case", &request.case)?).await?;
         let body = message::DisclosureCaseRecord { case: Some(case_to(&case, &text)), audit: None };
-        self.people.release_objects(call, admitted, body, vec![of(&case)]).await
+        self.people.release_objects(call, admitted, body, vec![reference_to(&case)]).await
     }
 
     async fn list_cases(
@@ -317,7 +317,7 @@ impl DisclosureService {
             next_page_token: next.map(|id| id.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_objects(call, admitted, body, found.iter().map(of).collect()).await
+        self.people.release_objects(call, admitted, body, found.iter().map(reference_to).collect()).await
     }
 
     async fn get_scope(&self, admitted: &Admitted) -> Result<Released<message::DisclosureScopeRecord>, ApiError> {

@@ -24,7 +24,7 @@ use proto::v1 as message;
 use crate::people::calls::of_agreement_step;
 use crate::people::{PeopleReader, require_version};
 
-fn of(agreement: &Agreement) -> ResultRef {
+fn reference_to(agreement: &Agreement) -> ResultRef {
     let object = RecordId::of_object("agreement", &format!("{} {}", agreement.agency, agreement.id));
     audit_reference(object, agreement.version)
 }
@@ -106,7 +106,7 @@ impl AgreementService {
             false => return Err(ApiError::NoRecord),
         };
         let body = message::AgreementRecord { agreement: Some(agreement_to(&found, admitted.at)), audit: None };
-        self.people.release_objects(AGREEMENT_GET, admitted, body, vec![of(&found)]).await
+        self.people.release_objects(AGREEMENT_GET, admitted, body, vec![reference_to(&found)]).await
     }
 
     async fn list_agreements(
@@ -122,6 +122,6 @@ impl AgreementService {
         let found = self.shards.directory(admitted, |state| state.agreements(&agency)).await?;
         let agreements = found.iter().map(|agreement| agreement_to(agreement, admitted.at)).collect();
         let body = message::ListAgreementsResponse { agreements, audit: None };
-        self.people.release_objects(AGREEMENT_LIST, admitted, body, found.iter().map(of).collect()).await
+        self.people.release_objects(AGREEMENT_LIST, admitted, body, found.iter().map(reference_to).collect()).await
     }
 }

@@ -21,7 +21,7 @@ use crate::people::agreements::AgreementService;
 use crate::people::calls::of_memorandum_step;
 use crate::people::{page_after, require_version};
 
-fn of(memorandum: &Memorandum) -> ResultRef {
+fn reference_to(memorandum: &Memorandum) -> ResultRef {
     audit_reference(RecordId::of_object("memorandum", memorandum.id.as_str()), memorandum.version)
 }
 
@@ -85,7 +85,7 @@ impl AgreementService {
         let found = found.filter(|found| reader.viewer().sees_memorandum(found, admitted.at));
         let found = found.ok_or(ApiError::NoRecord)?;
         let body = message::MemorandumRecord { memorandum: Some(memorandum_to(&found, admitted.at)), audit: None };
-        self.people.release_objects(MEMORANDUM_GET, admitted, body, vec![of(&found)]).await
+        self.people.release_objects(MEMORANDUM_GET, admitted, body, vec![reference_to(&found)]).await
     }
 
     async fn list_memoranda(
@@ -108,6 +108,6 @@ impl AgreementService {
             next_page_token: next.map(|id| id.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_objects(MEMORANDUM_LIST, admitted, body, found.iter().map(of).collect()).await
+        self.people.release_objects(MEMORANDUM_LIST, admitted, body, found.iter().map(reference_to).collect()).await
     }
 }

@@ -113,13 +113,13 @@ impl PeopleReader {
         let directory = self.groups.get(GroupId::Directory)?;
         loop {
             admitted.left()?;
-            let Page { rows: page, cut } = directory.read(|state| rows(state, after.as_ref(), PAGE_MAX))?;
+            let Page { rows: page, cut: has_more } = directory.read(|state| rows(state, after.as_ref(), PAGE_MAX))?;
             after = page.last().map(&key);
             let mut shown: Vec<T> = page.into_iter().filter(&sees).collect();
-            if shown.is_empty() && cut {
+            if shown.is_empty() && has_more {
                 continue;
             }
-            let more = cut || shown.len() > size;
+            let more = has_more || shown.len() > size;
             shown.truncate(size);
             let next = shown.last().map(&key).filter(|_| more);
             return Ok((shown, next));

@@ -68,7 +68,7 @@ rpcs! { access_policies_server::AccessPolicies for UserService, |service, admitt
 
 impl UserService {
     /// Runs policy parsing off the threads that serve Raft.
-    async fn judge<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, ApiError> {
+    async fn run_policy_check<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, ApiError> {
         let done = self.work.run(work).await;
         done.ok_or_else(|| ApiError::Internal("checking access policies panicked".into()))
     }
@@ -90,7 +90,7 @@ impl UserService {
         let policies = match (&found, request.version) {
             (Some(bundle), _) => policies_to(bundle),
             (None, 0) => self
-                .judge(move || built_in(&library))
+                .run_policy_check(move || built_in(&library))
                 .await?
                 .map_err(|error| ApiError::Internal(format!("built-in policies: {error}")))?,
             (None, _) => return Err(ApiError::Absent),
@@ -116,7 +116,7 @@ impl UserService {
         // Checking a text is expensive, so authorise the caller first.
         self.people.reader(ACCESS_POLICIES_PROPOSE, admitted).await?;
         let (version, library) = (expected_version.saturating_add(1), self.policies.clone());
-        let draft = self.judge(move || library.load(&text)?.draft(version)).await?.map_err(invalid_bundle)?;
+        let draft = self.run_policy_check(move || library.load(&text)?.draft(version)).await?.map_err(invalid_bundle)?;
         self.writer
             .change_privileges(ACCESS_POLICIES_PROPOSE, admitted, &request_id, |event| {
                 Command::PutPolicyBundle(PutPolicyBundle { step: PolicyStep::Propose(draft), event })
@@ -131,16 +131,16 @@ impl UserService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let message::ApproveAccessPoliciesRequest { request_id, version, text_sha256 } = request;
         self.people.reader(ACCESS_POLICIES_APPROVE, admitted).await?;
-        let (proposed, put) = self
+        let (proposed, active) = self
             .shards
             .directory(admitted, |state| Ok((state.proposed_bundle()?, state.policy_bundle_of(version)?)))
             .await?;
         let text_sha256 = text_digest(&text_sha256);
-        let is = |sha256: [u8; 32]| sha256 == text_sha256;
+        let is_approved_text = |sha256: [u8; 32]| sha256 == text_sha256;
         // On a retry the proposal is gone, and its result is in force.
-        let put = put.filter(|bundle| is(bundle.text_sha256()));
-        let proposed = proposed.filter(|one| one.draft.version == version && is(one.draft.text_sha256()));
-        let digest = match (&put, &proposed) {
+        let active = active.filter(|bundle| is_approved_text(bundle.text_sha256()));
+        let proposed = proposed.filter(|one| one.draft.version == version && is_approved_text(one.draft.text_sha256()));
+        let digest = match (&active, &proposed) {
             (Some(bundle), _) => bundle.draft().digest(),
             (None, Some(proposed)) => proposed.draft.digest(),
             // No proposal has this digest. The state machine refuses and audits it.
@@ -148,11 +148,11 @@ impl UserService {
         };
         // Check that this release can enforce the proposed policies. The check is skipped if their author is approving,
         // since the state machine refuses that.
-        let author = |by: &model::base::ids::UserId| *by != admitted.caller.user;
-        if let Some(proposed) = proposed.filter(|one| put.is_none() && author(&one.proposed.by)) {
+        let is_other_user = |by: &model::base::ids::UserId| *by != admitted.caller.user;
+        if let Some(proposed) = proposed.filter(|one| active.is_none() && is_other_user(&one.proposed.by)) {
             let bundle: PolicyBundle = proposed.draft.approved(proposed.proposed.by, admitted.caller.user.clone());
             let library = self.policies.clone();
-            self.judge(move || library.for_activation(&bundle).map(drop)).await?.map_err(invalid_bundle)?;
+            self.run_policy_check(move || library.for_activation(&bundle).map(drop)).await?.map_err(invalid_bundle)?;
         }
         self.writer
             .change_privileges(ACCESS_POLICIES_APPROVE, admitted, &request_id, |event| {

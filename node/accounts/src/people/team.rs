@@ -35,22 +35,22 @@ rpcs! { team_server::Team for UserService, |service, admitted, call, it| {
         => service.orphans(admitted).await;
 } }
 
-fn shown(
+fn administrator_messages(
     state: State<'_>,
     accounts: impl IntoIterator<Item = Profile>,
     now: UnixMillis,
 ) -> raft::storage::Result<Vec<message::TeamAdministrator>> {
-    let mut shown = Vec::new();
+    let mut messages = Vec::new();
     for account in accounts {
         let Some(Facts { principal, .. }) = state.0.facts_of(&account, now)? else { continue };
-        shown.push(message::TeamAdministrator {
+        messages.push(message::TeamAdministrator {
             user: account.user.to_string(),
             active: account.is_active(),
             lacks: standing_denials(&principal, now).iter().map(ToString::to_string).collect(),
             renew_by: renew_by(&principal).map(UnixMillis::rfc3339).unwrap_or_default(),
         });
     }
-    Ok(shown)
+    Ok(messages)
 }
 
 impl UserService {
@@ -91,8 +91,8 @@ impl UserService {
                 caller_is_administrator: is_person && state.0.is_administrator(&admitted.caller.user)?,
                 switched_by: switched.as_ref().map(|it| it.by.to_string()).unwrap_or_default(),
                 switched_at: switched.map(|it| it.at.rfc3339()).unwrap_or_default(),
-                administrators: shown(state, administrators, admitted.at)?,
-                refresh: shown(state, refresh, admitted.at)?.pop(),
+                administrators: administrator_messages(state, administrators, admitted.at)?,
+                refresh: administrator_messages(state, refresh, admitted.at)?.pop(),
                 audit: None,
             })
         };

@@ -31,7 +31,7 @@ use raft::groups::Groups;
 use crate::people::calls::of_change;
 use crate::people::{PeopleReader, page_after, require_version};
 
-fn of(profile: &Profile) -> model::audit::event::ResultRef {
+fn reference_to(profile: &Profile) -> model::audit::event::ResultRef {
     audit_reference(Party::User(profile.user.clone()).object(), profile.version)
 }
 
@@ -118,8 +118,8 @@ impl UserService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (user, given) = (user("user", &request.user)?, request.personal);
         let masked = given.as_ref().is_some_and(|given| ssn::is_masked(&given.social_security));
-        let kept = if masked { self.social_security(admitted, &user).await? } else { None };
-        let personal = personal_changed(given, kept)?;
+        let stored_ssn = if masked { self.social_security(admitted, &user).await? } else { None };
+        let personal = personal_changed(given, stored_ssn)?;
         let expected_version = require_version(request.expected_version)?;
         let (content, sealed) = self.records.personal(&user, &personal)?;
         let change = UserChange::Personal(SealedPersonal { content, sealed });
@@ -161,7 +161,7 @@ impl UserService {
         let signing_key = key.map(|key| key.to_string()).unwrap_or_default();
         let lacks = standing_denials(&principal, admitted.at);
         let body = message::UserRecord { signing_key, ..user_to(&profile, Some(&personal), &lacks) };
-        self.people.release_objects(USER_GET, admitted, self.with_exception(&user, body)?, vec![of(&profile)]).await
+        self.people.release_objects(USER_GET, admitted, self.with_exception(&user, body)?, vec![reference_to(&profile)]).await
     }
 
     async fn list_users(
@@ -195,6 +195,6 @@ impl UserService {
             next_page_token: next.map(|user| user.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_objects(USER_LIST, admitted, body, profiles.iter().map(of).collect()).await
+        self.people.release_objects(USER_LIST, admitted, body, profiles.iter().map(reference_to).collect()).await
     }
 }

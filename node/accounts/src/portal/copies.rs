@@ -31,8 +31,8 @@ impl PortalService {
             let record = admitted.visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)?;
             self.gate.may(admitted, act, Object::of(&record.get().header))?;
             if admitted.authorised.as_ref().is_some_and(|on| on.known.agency.external) {
-                let own = admitted.caller.agency.as_str();
-                self.writer.transfer_fault(admitted, &record.get().header, own, None)?.map_or(Ok(()), Err)?;
+                let caller_agency = admitted.caller.agency.as_str();
+                self.writer.transfer_fault(admitted, &record.get().header, caller_agency, None)?.map_or(Ok(()), Err)?;
             }
             records.push(record);
         }

@@ -63,7 +63,7 @@ impl PortalService {
         admitted: &Admitted,
         request: message::PutJobPartRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, id) = (request_id(&request.request_id)?, part_id(admitted, &request.job, &request.name)?);
+        let (id_of_request, id) = (request_id(&request.request_id)?, part_id(admitted, &request.job, &request.name)?);
         let (bytes_max, records_max) =
             if id.name == SUMMARY { (SUMMARY_BYTES_MAX, 0) } else { (PART_BYTES_MAX, PAGE_MAX) };
         bounded("content", request.content.len(), bytes_max)?;
@@ -75,9 +75,9 @@ impl PortalService {
         let command = PutJobPart {
             part: JobPart { id, version: request.expected_version.saturating_add(1), records, sealed },
             content: keys.ring().content(&request.encode_to_vec()),
-            event: self.writer.change_event(admitted, PUT.kind, own)?,
+            event: self.writer.change_event(admitted, PUT.kind, id_of_request)?,
         };
-        change_answer(self.writer.propose_about(owner, admitted, own, Command::PutJobPart(command)).await?, Vec::new())
+        change_answer(self.writer.propose_about(owner, admitted, id_of_request, Command::PutJobPart(command)).await?, Vec::new())
     }
 
     async fn delete_job(
@@ -85,11 +85,11 @@ impl PortalService {
         admitted: &Admitted,
         request: message::DeleteJobRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, PartId { owner, job, .. }) =
+        let (id_of_request, PartId { owner, job, .. }) =
             (request_id(&request.request_id)?, part_id(admitted, &request.job, SUMMARY)?);
         let command =
-            Command::DeleteJob(DeleteJob { job, event: self.writer.change_event(admitted, DELETE.kind, own)? });
-        change_answer(self.writer.propose_about(owner, admitted, own, command).await?, Vec::new())
+            Command::DeleteJob(DeleteJob { job, event: self.writer.change_event(admitted, DELETE.kind, id_of_request)? });
+        change_answer(self.writer.propose_about(owner, admitted, id_of_request, command).await?, Vec::new())
     }
 
     async fn get_part(

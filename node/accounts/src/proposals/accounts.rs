@@ -26,7 +26,7 @@ pub(super) struct NewAccounts<'a> {
     /// The cluster's feature level, on which the signed text depends.
     pub level: Level,
     built_in: BTreeMap<BuiltInRole, BTreeSet<Function>>,
-    own: BTreeMap<&'a RoleId, BTreeSet<Function>>,
+    custom_roles: BTreeMap<&'a RoleId, BTreeSet<Function>>,
 }
 
 fn role_names(account: &Account) -> Vec<String> {
@@ -52,21 +52,21 @@ impl<'a> NewAccounts<'a> {
     pub(super) fn read(state: State<'_>, proposal: &'a Proposal) -> Result<Self, ApiError> {
         let failed = |error: String| ApiError::Internal(format!("the roles of a proposal: {error}"));
         let accounts = proposal.bundle.accounts();
-        let (mut built_in, mut own) = (BTreeMap::new(), BTreeMap::new());
+        let (mut built_in, mut custom_roles) = (BTreeMap::new(), BTreeMap::new());
         for job in BTreeSet::from_iter(accounts.iter().filter_map(|it| it.built_in_role)) {
             let functions = functions_of_job(state.0, job, &proposal.proposed);
             built_in.insert(job, functions.map_err(|error| failed(error.to_string()))?);
         }
         for id in BTreeSet::from_iter(accounts.iter().flat_map(|it| &it.roles)) {
-            own.insert(id, state.0.role(id)?.map(|role| role.functions).unwrap_or_default());
+            custom_roles.insert(id, state.0.role(id)?.map(|role| role.functions).unwrap_or_default());
         }
-        Ok(Self { accounts, proposer: &proposal.proposed.by, level: state.level()?, built_in, own })
+        Ok(Self { accounts, proposer: &proposal.proposed.by, level: state.level()?, built_in, custom_roles })
     }
 
     fn functions(&self, account: &Account) -> BTreeSet<Function> {
         let built_in = account.built_in_role.and_then(|job| self.built_in.get(&job));
-        let own = account.roles.iter().filter_map(|id| self.own.get(id));
-        built_in.into_iter().chain(own).flatten().copied().collect()
+        let custom_roles = account.roles.iter().filter_map(|id| self.custom_roles.get(id));
+        built_in.into_iter().chain(custom_roles).flatten().copied().collect()
     }
 
     /// The functions with which an account could approve or complete another user's change.
@@ -130,7 +130,7 @@ impl<'a> NewAccounts<'a> {
             }
         }
         sentences
-            .extend(self.own.iter().map(|(id, functions)| format!("The role {id} has: {}.", joined(functions, ", "))));
+            .extend(self.custom_roles.iter().map(|(id, functions)| format!("The role {id} has: {}.", joined(functions, ", "))));
         let is_attested = |Account { eligibility: it, .. }: &Account| {
             [Some(it.completed), it.course, it.ncic].contains(&Some(When::Attested(())))
         };
@@ -196,8 +196,8 @@ mod tests {
         let bundle: Bundle = bundle_from(&v1::ProposeRequest { request_id: String::new(), bundle }).expect("valid");
         let (ann, clerk) = (UserId::new("ann").expect("a code"), RoleId::new("clerk").expect("a code"));
         let built_in = BuiltInRole::ALL.iter().map(|job| (*job, job.functions())).collect();
-        let own = BTreeMap::from([(&clerk, BTreeSet::from([Function::LookoutRemove]))]);
-        let new = NewAccounts { accounts: bundle.accounts(), proposer: &ann, level: Level::NEWEST, built_in, own };
+        let custom_roles = BTreeMap::from([(&clerk, BTreeSet::from([Function::LookoutRemove]))]);
+        let new = NewAccounts { accounts: bundle.accounts(), proposer: &ann, level: Level::NEWEST, built_in, custom_roles };
         (new.summary(), new.changes().join("\n"))
     }
 

@@ -30,8 +30,8 @@ use super::typos::Checker;
 use super::{GET, INVITATION, LIST, ProposalService};
 
 /// A position in the list: a proposal's expiry and id.
-type Place = (UnixMillis, RecordId);
-type Seen = (Proposal, message::Proposal);
+type Position = (UnixMillis, RecordId);
+type ProposalWithMessage = (Proposal, message::Proposal);
 
 /// The caller's view of the directory at one moment.
 struct Reading<'a> {
@@ -43,7 +43,7 @@ struct Reading<'a> {
 }
 
 impl Reading<'_> {
-    fn get(&self, id: RecordId) -> Result<Option<Seen>, ApiError> {
+    fn get(&self, id: RecordId) -> Result<Option<ProposalWithMessage>, ApiError> {
         let (Some(person), Some(proposal)) = (&self.person, PROPOSALS.get(self.state.0, &id)?) else { return Ok(None) };
         let seen = status(&Overlay::new(self.state.0), &proposal, person, self.functions, self.now);
         let Some(mut status) = seen.map_err(|error| ApiError::Internal(error.to_string()))? else { return Ok(None) };
@@ -67,7 +67,7 @@ impl Reading<'_> {
     }
 
     /// Each proposal gets a dry run, so a page also ends once it holds as many accounts as one proposal may.
-    fn page(&self, after: Option<Place>, size: usize, with_closed: bool) -> Result<(Vec<Seen>, bool), ApiError> {
+    fn page(&self, after: Option<Position>, size: usize, with_closed: bool) -> Result<(Vec<ProposalWithMessage>, bool), ApiError> {
         let (mut page, mut accounts) = (Vec::new(), 0);
         for row in self.state.0.proposals()? {
             if Some((row.expires, row.id)) <= after || !(with_closed || row.is_open(self.now)) {
@@ -100,12 +100,12 @@ fn reference(proposal: &Proposal) -> ResultRef {
     audit_reference(proposal.id, proposal.version)
 }
 
-fn place_from(token: &str) -> Result<Option<Place>, Invalid> {
+fn position_from(token: &str) -> Result<Option<Position>, Invalid> {
     if token.is_empty() {
         return Ok(None);
     }
-    let place = token.split_once('.').and_then(|(at, id)| Some((UnixMillis(at.parse().ok()?), id.parse().ok()?)));
-    place.map(Some).ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))
+    let position = token.split_once('.').and_then(|(at, id)| Some((UnixMillis(at.parse().ok()?), id.parse().ok()?)));
+    position.map(Some).ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))
 }
 
 impl ProposalService {
@@ -167,7 +167,7 @@ impl ProposalService {
         admitted: &Admitted,
         request: message::ListProposalsRequest,
     ) -> Reply<message::ListProposalsResponse> {
-        let (after, size) = (place_from(&request.page_token)?, page_size(request.page_size)?);
+        let (after, size) = (position_from(&request.page_token)?, page_size(request.page_size)?);
         let with_closed = request.include_closed;
         let (page, more) = self.read(admitted, move |reading| reading.page(after, size, with_closed)).await?;
         let last = page.last().filter(|_| more);

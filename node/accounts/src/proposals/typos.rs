@@ -57,14 +57,14 @@ impl Checker<'_> {
         };
         let mut after = None;
         loop {
-            let Page { rows, cut } = self.state.profiles(after.as_ref(), PAGE_MAX)?;
+            let Page { rows, cut: has_more } = self.state.profiles(after.as_ref(), PAGE_MAX)?;
             for profile in rows.iter().filter(|it| sees(&it.agency)) {
                 compare(&profile.user);
                 for port in &profile.stations {
                     unused.remove(port.as_str());
                 }
             }
-            after = rows.last().filter(|_| cut).map(|it| it.user.clone());
+            after = rows.last().filter(|_| has_more).map(|it| it.user.clone());
             if after.is_none() {
                 break;
             }

@@ -226,14 +226,14 @@ impl SessionService {
         let (profile, credential) =
             directory.read(|state| Ok((state.profile(&caller.user)?, state.credential(&caller.user)?)))?;
         let known = profile.is_some_and(|profile| profile.agency == caller.agency);
-        let held = credential.filter(|_| known).and_then(|it| it.factors.map(|factors| (it.version, factors)));
-        let own = held.as_ref().map(|(_, factors)| factors);
-        let right = self.passwords.is_right(&caller.user, &password, own, admitted.left()?).await?;
-        let fault = match held {
+        let stored = credential.filter(|_| known).and_then(|it| it.factors.map(|factors| (it.version, factors)));
+        let stored_factors = stored.as_ref().map(|(_, factors)| factors);
+        let is_password_right = self.passwords.is_right(&caller.user, &password, stored_factors, admitted.left()?).await?;
+        let fault = match stored {
             None => LogOnFault::Unknown,
-            Some(_) if !right => LogOnFault::Password,
-            Some((version, own)) => {
-                let codes = self.passwords.codes(&caller.user, &own)?;
+            Some(_) if !is_password_right => LogOnFault::Password,
+            Some((version, stored_factors)) => {
+                let codes = self.passwords.codes(&caller.user, &stored_factors)?;
                 match codes.step_of_code(&factors.code, self.gate.now()) {
                     Some(step) => return Ok(Proven { version, step }),
                     None => LogOnFault::Code,
@@ -339,8 +339,8 @@ impl SessionService {
             authority.alone().end(session.handle, admitted.at);
             return Ok(Released::logged_off_alone(&self.record_on_island(admitted, LOG_OFF, session).await?));
         }
-        let own = admitted.session().map(|session| session.handle);
-        let handle = if request.all { None } else { Some(own.ok_or(ApiError::NoSession)?) };
+        let current_handle = admitted.session().map(|session| session.handle);
+        let handle = if request.all { None } else { Some(current_handle.ok_or(ApiError::NoSession)?) };
         self.end_sessions(admitted, LOG_OFF, id, admitted.caller.user.clone(), handle).await
     }
 

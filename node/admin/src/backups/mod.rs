@@ -44,12 +44,12 @@ impl BackupService {
     pub(crate) fn backups(&self) -> Result<message::BackupsResponse, ApiError> {
         let has_signers = self.backups.is_none() || self.groups.get(GroupId::Directory)?.read(can_be_approved)?;
         let router = self.groups.router();
-        let standing = self.backups.as_ref().map(|backups| backups.standing()).unwrap_or_default();
+        let status = self.backups.as_ref().map(|backups| backups.standing()).unwrap_or_default();
         let ((newest, begun), (failed, failure)) =
-            (standing.newest.unwrap_or_default(), standing.failure.unwrap_or_default());
+            (status.newest.unwrap_or_default(), status.failure.unwrap_or_default());
         let covered = |group: GroupId| message::GroupBackup {
             group: group.to_string(),
-            complete_ms: standing.groups.get(&group).map_or(0, |until| until.0),
+            complete_ms: status.groups.get(&group).map_or(0, |until| until.0),
         };
         let directory = self.groups.get(GroupId::Directory)?;
         let all = BTreeSet::from_iter(self.groups.ids().chain(directory.read(|state| state.added())?.into_keys()));
@@ -61,8 +61,8 @@ impl BackupService {
             now_ms: router.clock().now().0,
             newest,
             begun_ms: begun.0,
-            complete_ms: standing.complete.0,
-            oldest_ms: standing.oldest.0,
+            complete_ms: status.complete.0,
+            oldest_ms: status.oldest.0,
             failed_ms: failed.0,
             failure,
         })

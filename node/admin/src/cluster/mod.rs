@@ -225,7 +225,7 @@ impl ClusterService {
         Ok(())
     }
 
-    /// Under partial replication, only a node that nothing depends on leaves without a rebalance.
+    /// Removes a node under partial replication. One that is in the placement, is a port or holds a group is refused.
     async fn remove_from_directory(&self, admitted: &Admitted, node: NodeId) -> Result<(), ApiError> {
         let applied = self.shards.directory(admitted, |state| state.placement()).await?;
         let (groups, directory) = (&self.groups, self.groups.get(GroupId::Directory)?);
@@ -240,7 +240,8 @@ impl ClusterService {
         Ok(directory.change(&Step::Remove(node), admitted.left()?).await?)
     }
 
-    /// Refuses a node of an unfinished placement, which would add it again or wait for it for ever.
+    /// Refuses to remove a node that an unfinished placement includes: the placement would add it again, or wait for
+    /// it for ever.
     async fn remove_from_every_group(&self, admitted: &Admitted, node: NodeId) -> Result<(), ApiError> {
         let applied = self.shards.directory(admitted, |state| state.placement()).await?;
         if applied.is_some_and(|it| !it.reached && it.placement.members.contains_key(&node)) {

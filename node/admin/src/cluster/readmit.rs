@@ -77,17 +77,17 @@ impl Readmission<'_> {
         if layout.as_ref().is_some_and(|layout| layout.ports.contains_key(&node)) {
             return self.seed_port(groups.get(GroupId::Directory)?).await;
         }
-        let mut held = all;
+        let mut node_groups = all;
         if let Some(layout) = &layout {
             // A group that was added after the last rebalance may be unlisted, and then stays on its founders.
             let added = groups.get(GroupId::Directory)?.read(|state| state.added())?;
             let is_founder = |group| added.get(&group).is_some_and(|founders| founders.contains_key(&node));
-            held.retain(|group| layout.holds(node, group.id()).unwrap_or_else(|| is_founder(group.id())));
+            node_groups.retain(|group| layout.holds(node, group.id()).unwrap_or_else(|| is_founder(group.id())));
         }
-        for group in &held {
+        for group in &node_groups {
             self.change(group, Step::AddLearner(node, self.address.clone())).await?;
         }
-        for group in &held {
+        for group in &node_groups {
             group.linearize(ROUND * 2).await?;
             let is_holder = layout.is_some() && group.id() != GroupId::Directory;
             let votes = is_holder || (lacks_a_voter(group) && description.port.is_empty());

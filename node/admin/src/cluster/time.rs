@@ -41,11 +41,11 @@ impl ClusterService {
             Some(Hold::Delayed(_)) => "delayed",
             Some(Hold::Ahead) => "ahead",
         };
-        let own = router.guard().reading();
+        let clocks = router.guard().reading();
         Ok(Released::without_record_data(message::TimeResponse {
             node: router.me().0,
-            cluster_time: own.time.rfc3339_seconds(),
-            machine_time: own.wall.rfc3339_seconds(),
+            cluster_time: clocks.time.rfc3339_seconds(),
+            machine_time: clocks.wall.rfc3339_seconds(),
             expiry: expiry.into(),
             reason: hold.map(|hold| hold.to_string()).unwrap_or_default(),
         }))
@@ -61,17 +61,17 @@ impl ClusterService {
         }
         self.check_clocks(UnixMillis::read("time", &request.time)?).await?;
         let (guard, directory) = (self.groups.router().guard(), self.groups.get(GroupId::Directory)?);
-        let own = guard.reading();
-        if own.time.since(own.wall) > GAP_MAX_MS && !request.set_back {
+        let clocks = guard.reading();
+        if clocks.time.since(clocks.wall) > GAP_MAX_MS && !request.set_back {
             let text = format!(
                 "is needed: cluster time would go back by {} minutes, and lookouts and access that ended in them would \
                  return. If cluster time is right, correct the clocks instead",
-                own.time.since(own.wall) / 60_000
+                clocks.time.since(clocks.wall) / 60_000
             );
             return Err(Invalid::new("set_back", text).into());
         }
         if request.raise_level && !directory.machine().level().has(Feature::GuardedTime) {
-            if own.time.0.abs_diff(own.wall.0) <= SLEW_MAX_MS {
+            if clocks.time.0.abs_diff(clocks.wall.0) <= SLEW_MAX_MS {
                 let text = "is only for a wrong time that prevents a log-on; use `portcullis cluster upgrade raise`";
                 return Err(Invalid::new("raise_level", text.into()).into());
             }

@@ -244,7 +244,7 @@ impl JoiningService {
         // Read before the members: a joiner is deleted only after it has become a member.
         let joiners = joiners(&self.entries).await?;
         let known = self.shards.directory(admitted, |state| state.nodes()).await?;
-        let given = last.as_ref().map(Entry::json::<NodeId>).transpose()?.unwrap_or_default();
+        let last_issued_id = last.as_ref().map(Entry::json::<NodeId>).transpose()?.unwrap_or_default();
         // Read this after the token: the directory records a recovery before the recovered group serves reads again, so
         // a token read from a recovered group is always compared with that recovery.
         let recovery = self.shards.directory(admitted, last_recovery).await?;
@@ -254,23 +254,23 @@ impl JoiningService {
             recovery,
             members: self.groups.members()?,
             joiners,
-            last_node: known.iter().map(|it| it.node).fold(given, NodeId::max),
+            last_node: known.iter().map(|it| it.node).fold(last_issued_id, NodeId::max),
         };
         let (joiner, unspent) = match redeem(token.as_ref(), &request, &cluster_state)? {
             Redemption::New(joiner) => (joiner, token),
             Redemption::Repeated(joiner) => (joiner, None),
         };
-        let mut named = admitted.clone();
-        named.terms.extend(stated([("node", joiner.node.to_string()), ("address", joiner.address.clone())]));
+        let mut with_terms = admitted.clone();
+        with_terms.terms.extend(stated([("node", joiner.node.to_string()), ("address", joiner.address.clone())]));
         if let Some(token) = unspent {
             let spent = Token { used: Some(Use { key_sha256: request.key_sha256, node: joiner.node }), ..token };
             let mut batch = Batch::default();
             batch.put_json(tokens(), &key, Expect::unchanged(stored.as_ref()), &spent, Some(joiner.expires))?;
             batch.put_json(work(), &joiner_key(joiner.node), Expect::Absent, &joiner, Some(joiner.expires))?;
             batch.put_json(settings(), LAST_NODE, Expect::unchanged(last.as_ref()), &joiner.node, None)?;
-            self.operations.administer(REDEEM, &named, self.entries.write(batch, None, admitted.left()?)).await?;
+            self.operations.administer(REDEEM, &with_terms, self.entries.write(batch, None, admitted.left()?)).await?;
         } else {
-            self.operations.note(REDEEM, &named, Verdict::Unchanged, None).await?;
+            self.operations.note(REDEEM, &with_terms, Verdict::Unchanged, None).await?;
         }
         let status = self.groups.get(GroupId::Directory)?.status();
         let is_core = |node: &&NodeId| known.iter().any(|it| it.node == **node && it.port == NO_PORT);

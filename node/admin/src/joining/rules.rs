@@ -202,9 +202,9 @@ mod tests {
             new(&token(), &request(), &ClusterState { last_node: NodeId(8), ..cluster_state() }).node,
             NodeId(9)
         );
-        let issued = |highest_node| message::RedeemJoinTokenRequest { highest_node, ..request() };
-        assert_eq!(new(&token(), &issued(20), &cluster_state()).node, NodeId(21));
-        assert!(refusal(Some(&token()), &issued(u64::MAX), &cluster_state()).contains("no node ID"));
+        let with_highest = |highest_node| message::RedeemJoinTokenRequest { highest_node, ..request() };
+        assert_eq!(new(&token(), &with_highest(20), &cluster_state()).node, NodeId(21));
+        assert!(refusal(Some(&token()), &with_highest(u64::MAX), &cluster_state()).contains("no node ID"));
     }
 
     #[test]

@@ -97,7 +97,7 @@ impl IslandService {
             }
         }
         for (leaf, pending) in concluded {
-            match Box::pin(self.conclude_overtaken(node, &pending)).await {
+            match Box::pin(self.apply_earlier_final_decisions(node, &pending)).await {
                 Ok(()) => leaves.push((leaf, None)),
                 Err(error) => tracing::warn!(leaf, %error, "a referral is not checked for a final decision yet"),
             }
@@ -161,7 +161,7 @@ impl IslandService {
 
     /// Applies to a referral any final decisions that were delivered before it. Delivering either one writes its own
     /// record before it looks for the other, so at least one of the two deliveries sees both.
-    async fn conclude_overtaken(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
+    async fn apply_earlier_final_decisions(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
         let referred = referrals(&pending.decision);
         let Some(encounter) = referred.first().map(|it| it.encounter) else { return Ok(()) };
         self.store.catch_up(None, DEADLINE).await?;
@@ -246,11 +246,11 @@ impl IslandService {
 
     /// The delivery event has the id of the officer's own event, and records its outcome.
     fn delivery_event(&self, node: &Caller, pending: &Pending) -> Result<EventDraft, ApiError> {
-        let Pending { header: own, decided, epoch, .. } = pending;
-        let at_port = Caller { port: PortId::new(&own.port)?, ..node.clone() };
-        let mut header = EventHeader::new(EventKind::DisposeDelivery, RequestId(own.id), &at_port, self.gate.now());
-        header.code = self.lost_access_since(own, *epoch)?.then(|| REVOKED.into());
-        let terms = [("of_user", own.user.clone()), ("decided_at", decided.at.rfc3339())];
+        let Pending { header: officer_header, decided, epoch, .. } = pending;
+        let at_port = Caller { port: PortId::new(&officer_header.port)?, ..node.clone() };
+        let mut header = EventHeader::new(EventKind::DisposeDelivery, RequestId(officer_header.id), &at_port, self.gate.now());
+        header.code = self.lost_access_since(officer_header, *epoch)?.then(|| REVOKED.into());
+        let terms = [("of_user", officer_header.user.clone()), ("decided_at", decided.at.rfc3339())];
         let terms = terms.map(|(field, value)| Term { field: field.into(), value }).to_vec();
         Ok(self.pipeline.draft(header, &EventPayload { terms, ..Default::default() })?)
     }

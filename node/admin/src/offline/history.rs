@@ -22,7 +22,7 @@ const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(60);
 /// The maximum attempts at one answer when every group has a quorum but reading its history still fails.
 const GAPS_MAX: u32 = 120;
 /// Replaces [`GAPS_MAX`] once the history check of one answer has been abandoned, until no answer is left to rescreen.
-const FURTHER_GAPS_MAX: u32 = 3;
+const GAPS_MAX_AFTER_GIVING_UP: u32 = 3;
 
 /// The wait state of the oldest answers of one audit log.
 #[derive(Default)]
@@ -61,7 +61,7 @@ impl DeliveryWait {
             return Ok(());
         };
         self.gaps += 1;
-        let gaps_max = if self.has_given_up { FURTHER_GAPS_MAX } else { GAPS_MAX };
+        let gaps_max = if self.has_given_up { GAPS_MAX_AFTER_GIVING_UP } else { GAPS_MAX };
         if self.gaps < gaps_max {
             let reason = format!("the history for its event {} could not be read", case.index);
             return Err(GroupError::Unavailable { group: log, reason }.into());
@@ -94,10 +94,10 @@ impl IslandService {
     }
 
     pub(super) async fn check_history(&self, case: &mut Case) -> Result<(), ApiError> {
-        let given = AuditedAnswer { header: &case.header, payload: &case.payload };
-        if self.inspector.rechecks_history() && given.lacked_history(case.was_offline) {
-            let missed = Box::pin(self.inspector.missed_history(&given)).await?;
-            case.documents.extend(missed.flags.into_iter().map(|(place, flag)| (place, flag.to_string())));
+        let audited = AuditedAnswer { header: &case.header, payload: &case.payload };
+        if self.inspector.rechecks_history() && audited.lacked_history(case.was_offline) {
+            let missed = Box::pin(self.inspector.missed_history(&audited)).await?;
+            case.documents.extend(missed.flags.into_iter().map(|(traveller, flag)| (traveller, flag.to_string())));
             case.has_history_gap = missed.has_gap;
         }
         Ok(())

@@ -139,11 +139,11 @@ impl Case {
     /// Like `applied_in`, but for an answer from before a restore the index belongs to the old log, so it is capped at
     /// the start of the epoch that contains the log index `now`.
     fn applied_in_epoch(&self, group: GroupId, now: u64) -> Option<u64> {
-        self.applied_in(group).map(|copied| if self.is_before_restore { copied.min(epoch_start(now)) } else { copied })
+        self.applied_in(group).map(|applied| if self.is_before_restore { applied.min(epoch_start(now)) } else { applied })
     }
 
     /// The notice that tells a lookout's owner about this answer's hit.
-    fn met(&self, result: &ResultRef, kind: NoticeKind) -> Result<Met, ApiError> {
+    fn notice(&self, result: &ResultRef, kind: NoticeKind) -> Result<Met, ApiError> {
         let (at, port) = (UnixMillis(self.header.at_ms), PortId::new(&self.header.port)?);
         let (id, version, query) = (RecordId(result.id), result.version, RequestId(self.header.id));
         Ok(Met { dataset: DATASET, id, version, at, port, kind, question: query })
@@ -293,8 +293,8 @@ impl IslandService {
     }
 
     async fn check_travellers(&self, case: &mut Case) -> Result<(), ApiError> {
-        let given = AuditedAnswer { header: &case.header, payload: &case.payload };
-        case.documents = self.inspector.reported_since(&given, &at_any_lane(&case.header)?).await?;
+        let audited = AuditedAnswer { header: &case.header, payload: &case.payload };
+        case.documents = self.inspector.reported_since(&audited, &lane_visibility(&case.header)?).await?;
         self.check_history(case).await
     }
 
@@ -309,7 +309,7 @@ impl IslandService {
     /// An answer's event, if it can be decrypted and names a valid caller.
     fn open_answer(&self, index: u64, stored: &StoredLeaf) -> Result<(EventHeader, EventPayload), ApiError> {
         let (Leaf { header, .. }, payload) = self.reader.decrypt_event(index, stored)?;
-        at_any_lane(&header)?;
+        lane_visibility(&header)?;
         PortId::new(&header.port)?;
         Ok((header, payload.unwrap_or_default()))
     }
@@ -322,11 +322,11 @@ impl IslandService {
 
     /// Rebuilds an answer's queries with the match policies of that time, the visibility of any lane, and no limit on
     /// hits.
-    fn rebuild_queries(&self, given: &AuditedAnswer<'_>) -> Result<Option<Vec<ScreeningQuery>>, ApiError> {
-        let AuditedAnswer { header, payload } = given;
+    fn rebuild_queries(&self, audited: &AuditedAnswer<'_>) -> Result<Option<Vec<ScreeningQuery>>, ApiError> {
+        let AuditedAnswer { header, payload } = audited;
         let at = UnixMillis(header.at_ms);
         let rebuilt = match header.kind() {
-            Some(EventKind::Inspect) => self.inspector.lane_queries_of(given),
+            Some(EventKind::Inspect) => self.inspector.lane_queries_of(audited),
             _ => QueryInput::from_terms(&payload.terms, at, &self.tables).ok().map(|it| vec![it]),
         };
         let version = payload.policies.unwrap_or_default();
@@ -335,8 +335,8 @@ impl IslandService {
             None if version > 0 => state.policies(),
             policies => Ok(policies),
         })?;
-        let rules = given.rules(policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
-        let visibility = at_any_lane(header)?;
+        let rules = audited.rules(policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
+        let visibility = lane_visibility(header)?;
         let query = |input: QueryInput| input.screening_query(at, &rules, &visibility, &self.tables).unlimited();
         Ok(rebuilt.map(|rebuilt| rebuilt.into_iter().map(query).collect()))
     }
@@ -355,12 +355,12 @@ impl IslandService {
         let oldest = cases.iter().filter_map(|case| case.applied_in_epoch(id, now)).min().unwrap_or(now);
         let oldest =
             if versions == Versions::InForce || planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
-        let (replica, own, queries) = (self.replicas.get(id)?, (routing.clone(), share.clone()), queries.clone());
+        let (replica, routing_and_share, queries) = (self.replicas.get(id)?, (routing.clone(), share.clone()), queries.clone());
         let until = Instant::now() + SEARCH_MAX;
-        let met = self.work.run(move || replica.hits_since(&own.0, &own.1, &queries, oldest, until)).await;
-        let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
+        let hits = self.work.run(move || replica.hits_since(&routing_and_share.0, &routing_and_share.1, &queries, oldest, until)).await;
+        let (hits, judged_at) = hits.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
-            let of_case = case.queries.clone().and_then(|range| met.get(range)).unwrap_or_default();
+            let of_case = case.queries.clone().and_then(|range| hits.get(range)).unwrap_or_default();
             for missed in self.missed_in(routing, id, case, of_case, judged_at)? {
                 case.note(missed);
             }
@@ -374,13 +374,13 @@ impl IslandService {
         routing: &Routing,
         group: GroupId,
         case: &Case,
-        met: &[Vec<HistoricalHit>],
+        hits: &[Vec<HistoricalHit>],
         judged_at: u64,
     ) -> Result<Vec<Missed>, ApiError> {
         let (copied, mut late) = (case.applied_in_epoch(group, judged_at), Vec::new());
-        for (query, met) in (0..).zip(met) {
+        for (query, hits) in (0..).zip(hits) {
             let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
-            for HistoricalHit { hit, until, .. } in met {
+            for HistoricalHit { hit, until, .. } in hits {
                 for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
                     // The traveller was let through under an override that has since ended. That counts as a late hit,
                     // although ending an override creates no new version of the lookout.
@@ -411,8 +411,8 @@ impl IslandService {
                 InForce { record: hit.id, version: hit.version, from, until: *until }
             };
             let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
-            let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
-            for HistoricalHit { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
+            let missed = judge(&answered, &hits.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
+            for HistoricalHit { hit, .. } in hits.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
                 late.extend(Missed::of(query, hit));
             }
         }
@@ -453,12 +453,12 @@ impl IslandService {
                 notices
                     .entry(routing.holder(RecordId(result.id).slot())?.id())
                     .or_default()
-                    .push(case.met(result, kind)?);
+                    .push(case.notice(result, kind)?);
             }
         }
         for (group, notices) in notices {
-            for met in notices.chunks(NOTICES_BATCH_MAX) {
-                let command = of_the_cluster(Command::TellOwners(TellOwners { met: met.to_vec() }));
+            for batch in notices.chunks(NOTICES_BATCH_MAX) {
+                let command = of_the_cluster(Command::TellOwners(TellOwners { met: batch.to_vec() }));
                 self.groups.get(group)?.propose(&command, DEADLINE).await?;
             }
         }
@@ -484,8 +484,8 @@ impl IslandService {
         let mut event = None;
         if revoked || late_hits > 0 {
             let at_port = Caller { port: PortId::new(&header.port)?, ..node.clone() };
-            let mut own = EventHeader::new(EventKind::LateHit, self.gate.request_id(), &at_port, self.gate.now());
-            own.code = revoked.then(|| REVOKED.to_string());
+            let mut late_header = EventHeader::new(EventKind::LateHit, self.gate.request_id(), &at_port, self.gate.now());
+            late_header.code = revoked.then(|| REVOKED.to_string());
             let mut bases = BTreeSet::from_iter(documents.iter().map(|(_, finding)| Basis::of(finding)));
             bases.extend((revoked || !late.is_empty()).then_some(Basis::WatchSet));
             let (listed, shortened) = listed(late);
@@ -496,7 +496,7 @@ impl IslandService {
                 late: Some(Late { answer: *index, questions: queries, documents }),
                 ..Default::default()
             };
-            let draft = event.insert(self.pipeline.draft(own, &payload)?);
+            let draft = event.insert(self.pipeline.draft(late_header, &payload)?);
             draft.tokens.extend(bases.into_iter().map(|basis| basis.token(&self.records, &at_port.port)));
             draft.tokens.extend(case.is_before_restore.then(|| self.late_for(*index)));
         }
@@ -513,7 +513,7 @@ async fn stored_leaf(log: &Group, index: u64) -> Result<StoredLeaf, ApiError> {
 }
 
 /// The visibility that an event's officer has on an island: that of primary queries, with no further grants.
-fn at_any_lane(header: &EventHeader) -> Result<Visibility, ApiError> {
+fn lane_visibility(header: &EventHeader) -> Result<Visibility, ApiError> {
     let grants = Arc::new(Grants::none(UserId::new(&header.user)?, AgencyId::new(&header.agency)?));
     Ok(Visibility::Gated { grants, function: Function::PrimaryQuery, second: None })
 }

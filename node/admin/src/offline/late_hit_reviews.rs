@@ -68,7 +68,7 @@ impl IslandService {
         admitted: &Admitted,
         request: message::MarkLateHitRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let (own, port) = (request_id(&request.request_id)?, &admitted.caller.port);
+        let (id_of_request, port) = (request_id(&request.request_id)?, &admitted.caller.port);
         let (id, outcome) = (request.id, request.outcome);
         if outcome != OPEN && !OUTCOMES.contains(&outcome.as_str()) {
             return Err(codes("outcome", OUTCOMES.into_iter().chain([OPEN])).into());
@@ -86,7 +86,7 @@ impl IslandService {
             batch.put_json(marks(port), &id, Expect::Any, &mark, Some(admitted.at.after(MARK_KEPT_MS)))?;
         }
         let changed =
-            self.writer.write_entries_audited(admitted, MARK.kind, own, request_bytes.as_bytes(), batch).await?;
+            self.writer.write_entries_audited(admitted, MARK.kind, id_of_request, request_bytes.as_bytes(), batch).await?;
         Ok(Released::by_outbox(&changed, Vec::new()))
     }
 }

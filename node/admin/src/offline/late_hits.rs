@@ -45,11 +45,11 @@ pub(super) struct LatePage {
 impl IslandService {
     /// The audit event of a late hit, and the event of the offline answer that missed the hit. None once the first
     /// event's payload has been destroyed.
-    async fn with_answer(&self, met: &MergedLeaf) -> Result<Option<[Event; 2]>, ApiError> {
-        let (leaf, payload) = self.reader.decrypt_event(met.index, &met.stored)?;
-        let (own, log) = ((leaf.header, payload.unwrap_or_default()), self.groups.get(met.group)?);
-        let Some(answer) = own.1.late.as_ref().map(|late| late.answer) else { return Ok(None) };
-        Ok(Some([own, self.event_at(log, answer).await?]))
+    async fn with_answer(&self, merged: &MergedLeaf) -> Result<Option<[Event; 2]>, ApiError> {
+        let (leaf, payload) = self.reader.decrypt_event(merged.index, &merged.stored)?;
+        let (late_event, log) = ((leaf.header, payload.unwrap_or_default()), self.groups.get(merged.group)?);
+        let Some(answer) = late_event.1.late.as_ref().map(|late| late.answer) else { return Ok(None) };
+        Ok(Some([late_event, self.event_at(log, answer).await?]))
     }
 
     pub(super) async fn list_late_hits(
@@ -88,15 +88,15 @@ impl IslandService {
         let (way, mut found) = (ways(&self.records, &admitted.caller.port, &bases), Vec::new());
         let mut reading = logs.read(&way, Vec::from_iter(cursors.iter().map(|before| 0..*before)), Order::NewestFirst);
         while found.len() < size {
-            let Some(met) = reading.next().await? else { break };
-            found.push(met);
+            let Some(merged) = reading.next().await? else { break };
+            found.push(merged);
         }
         let (cursors, more) = (reading.places(), reading.next().await?.is_some());
         let next_page_token = Vec::from_iter(cursors.iter().filter(|_| more).map(u64::to_string)).join(".");
         let (mut events, mut answers, mut shown) = (Vec::new(), Vec::new(), admitted.payload());
         for part in found.chunks(READ_TOGETHER) {
             admitted.left()?;
-            let reads = Vec::from_iter(part.iter().map(|met| self.with_answer(met)));
+            let reads = Vec::from_iter(part.iter().map(|merged| self.with_answer(merged)));
             events.append(&mut try_join_all(reads).await?);
         }
         let terms = self.history.crossing_terms()?;

@@ -137,15 +137,15 @@ impl IslandService {
     async fn island_status(&self, admitted: &Admitted) -> Result<Released<message::IslandStatusResponse>, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let (given, drill) = directory.read(|state| Ok((state.authorisations(PAGE_MAX)?, state.drill()?)))?;
-        let is_alone = self.island.as_ref().is_some_and(|island| island.isolated_for() >= ISLAND_AFTER);
+        let is_offline = self.island.as_ref().is_some_and(|island| island.isolated_for() >= ISLAND_AFTER);
         let (logs, wait) = (self.pending.lane_logs(), (LANE_WAIT * 2).min(admitted.left()? / 2));
-        let calls = Vec::from_iter(logs.iter().map(|log| timeout(wait, query_log(log, is_alone, IslandBacklog {}))));
+        let calls = Vec::from_iter(logs.iter().map(|log| timeout(wait, query_log(log, is_offline, IslandBacklog {}))));
         let answers = join_all(calls).await;
         let (mut episodes, mut undelivered, mut unreachable_logs) = (Vec::new(), 0, Vec::new());
         for (log, answer) in logs.iter().zip(answers) {
             match answer {
-                Ok(Ok((own, count))) => {
-                    episodes.extend(own);
+                Ok(Ok((log_episodes, count))) => {
+                    episodes.extend(log_episodes);
                     undelivered += count;
                 }
                 _ => unreachable_logs.push(log.id().to_string()),

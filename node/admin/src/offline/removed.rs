@@ -20,7 +20,7 @@ use crate::offline::judge::{Case, DEADLINE, Missed, SEARCH_MAX};
 /// took it over. `depth` limits the recursion in case of a cycle.
 fn has_passed(position: &dyn Fn(GroupId) -> Option<u64>, all: &Adoptions, removed: GroupId, depth: usize) -> bool {
     let has_adopted = |(holder, since): (&GroupId, &u64)| match position(*holder) {
-        Some(copied) => copied >= *since,
+        Some(applied) => applied >= *since,
         // That group may have been removed in turn.
         None => *since == 0 || (depth > 0 && has_passed(position, all, *holder, depth - 1)),
     };
@@ -38,18 +38,18 @@ fn missed_after(case: &Case, all: &Adoptions, removed: GroupId) -> Option<u64> {
 impl IslandService {
     /// The removed groups whose changes were saved.
     pub(super) async fn removed_with_changes(&self) -> Result<Adoptions, ApiError> {
-        let (directory, heir) = (self.groups.get(GroupId::Directory)?, self.groups.get(SUCCESSOR_GROUP)?);
+        let (directory, successor) = (self.groups.get(GroupId::Directory)?, self.groups.get(SUCCESSOR_GROUP)?);
         let removed = directory.read(|state| state.removed_groups())?;
         if removed.is_empty() {
             return Ok(Adoptions::new());
         }
         // Catch up only after reading the directory: a replica from before a removal may have only some of the saved
         // changes.
-        heir.linearize(DEADLINE).await?;
-        if !heir.machine().level().has(Feature::RemovalWithIslands) {
+        successor.linearize(DEADLINE).await?;
+        if !successor.machine().level().has(Feature::RemovalWithIslands) {
             return Ok(Adoptions::new());
         }
-        let mut saved = heir.query(&RemovedWithChanges {}).await?;
+        let mut saved = successor.query(&RemovedWithChanges {}).await?;
         saved.retain(|group, _| removed.contains(group));
         Ok(saved)
     }
@@ -63,22 +63,22 @@ impl IslandService {
         cases: &mut [Case],
         queries: &Arc<Vec<ScreeningQuery>>,
     ) -> Result<(), ApiError> {
-        let copies = Vec::from_iter(cases.iter().map(|case| missed_after(case, all, removed)));
-        let Some(&index) = copies.iter().flatten().min() else { return Ok(()) };
-        let (heir, mut next) = (self.groups.get(SUCCESSOR_GROUP)?, RemovedChanges { from: removed, index, id: None });
+        let applied_indexes = Vec::from_iter(cases.iter().map(|case| missed_after(case, all, removed)));
+        let Some(&index) = applied_indexes.iter().flatten().min() else { return Ok(()) };
+        let (successor, mut next) = (self.groups.get(SUCCESSOR_GROUP)?, RemovedChanges { from: removed, index, id: None });
         loop {
-            let changes = heir.query(&next).await?;
+            let changes = successor.query(&next).await?;
             let Some(&(index, id, _)) = changes.last() else { return Ok(()) };
             (next.index, next.id) = (index, Some(id));
-            let (replica, own, queries) = (self.replicas.get(SUCCESSOR_GROUP)?, routing.clone(), queries.clone());
+            let (replica, task_routing, queries) = (self.replicas.get(SUCCESSOR_GROUP)?, routing.clone(), queries.clone());
             let until = Instant::now() + SEARCH_MAX;
-            let met = self.work.run(move || replica.hits_among(&own, &queries, &changes, until)).await;
-            let met = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
-            for (case, copied) in cases.iter_mut().zip(&copies) {
-                let Some(copied) = *copied else { continue };
-                let of_case = case.queries.clone().and_then(|range| met.get(range)).unwrap_or_default();
-                for (query, met) in (0..).zip(of_case) {
-                    for HistoricalHit { hit, .. } in met.iter().filter(|it| it.from > copied) {
+            let hits = self.work.run(move || replica.hits_among(&task_routing, &queries, &changes, until)).await;
+            let hits = hits.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
+            for (case, applied) in cases.iter_mut().zip(&applied_indexes) {
+                let Some(applied) = *applied else { continue };
+                let of_case = case.queries.clone().and_then(|range| hits.get(range)).unwrap_or_default();
+                for (query, hits) in (0..).zip(of_case) {
+                    for HistoricalHit { hit, .. } in hits.iter().filter(|it| it.from > applied) {
                         if !has_adopted(routing, case, hit.id)? && !self.was_shown(case, hit)? {
                             Missed::of(query, hit).for_each(|missed| case.note(missed));
                         }
@@ -101,7 +101,7 @@ impl IslandService {
 /// Whether the answer read a lookout's slot from its current owner, and so saw all the removed group's changes to it.
 fn has_adopted(routing: &Routing, case: &Case, id: RecordId) -> Result<bool, ApiError> {
     let holder = routing.holder(id.slot())?.id();
-    Ok(case.position(holder).is_some_and(|copied| copied >= routing.holdings().held(holder, id.slot()).since))
+    Ok(case.position(holder).is_some_and(|applied| applied >= routing.holdings().held(holder, id.slot()).since))
 }
 
 #[cfg(test)]

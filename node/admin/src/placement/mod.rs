@@ -128,28 +128,28 @@ impl PlacementService {
             voters: if voters == 0 { last.voters } else { voters },
             audit_region: audit_region.map_or(last.audit_region, |region| Some(region).filter(|it| !it.is_empty())),
         };
-        let mut further = Vec::new();
+        let mut new_nodes = Vec::new();
         for named in add {
             let (id, address) = named.split_once('=').unwrap_or(("", named.as_str()));
             let node = self.cluster.joining("add", address).await?;
             if !id.is_empty() && id.parse::<u64>() != Ok(node.0) {
                 return Err(Invalid::new("add", format!("node {node} answers at `{address}`, not node {id}")).into());
             }
-            further.push((node, address.to_string()));
+            new_nodes.push((node, address.to_string()));
         }
         let mut removed: BTreeSet<NodeId> = remove.into_iter().map(NodeId).collect();
         for node in &removed {
             self.cluster.require_known_node(remove_field, *node)?;
         }
-        let named = Vec::from_iter(further.iter().map(|(node, _)| *node).chain(removed.iter().copied()));
+        let named = Vec::from_iter(new_nodes.iter().map(|(node, _)| *node).chain(removed.iter().copied()));
         let open = before.clone().filter(|before| !before.reached).map(|before| before.placement);
         let survey = match open {
             // An unfinished rebalance continues: its drains, unless the node is added again, and its new nodes, if they
             // respond.
             Some(mut open) if self.groups.layout()?.is_some() => {
-                open.removed.retain(|node| further.iter().all(|(added, _)| added != node));
+                open.removed.retain(|node| new_nodes.iter().all(|(added, _)| added != node));
                 removed.extend(open.removed);
-                open.members.extend(further);
+                open.members.extend(new_nodes);
                 let nodes = Vec::from_iter(open.members);
                 let mut survey = Survey::of(&self.groups, &nodes, admitted.left()?).await?;
                 let members = self.groups.members()?;
@@ -157,7 +157,7 @@ impl PlacementService {
                 survey
             }
             open => {
-                let survey = Survey::of(&self.groups, &further, admitted.left()?).await?;
+                let survey = Survey::of(&self.groups, &new_nodes, admitted.left()?).await?;
                 // A node that has left some groups leaves the others too, because its id cannot be reused.
                 let leaving = open.into_iter().flat_map(|open| open.removed);
                 removed
@@ -248,12 +248,12 @@ impl PlacementService {
             Some(existing) => existing,
             None => new_audit_group(&survey, id, region, placed.map(|applied| applied.placement.wish.voters))?,
         };
-        let is_abroad =
+        let is_outside_region =
             |node: &&NodeId| cluster.nodes.get(*node).is_some_and(|found| found.site.region != group.region);
         let body = message::AddAuditGroupResponse {
             key: self.audit.log_key(id)?.verifier().to_string(),
             voters: group.founders.keys().map(|node| node.0).collect(),
-            abroad: group.founders.keys().filter(is_abroad).map(|node| node.0).collect(),
+            abroad: group.founders.keys().filter(is_outside_region).map(|node| node.0).collect(),
         };
         if plan {
             self.operations.note(ADD_AUDIT_GROUP, admitted, Verdict::Answered, None).await?;

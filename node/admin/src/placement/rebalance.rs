@@ -58,13 +58,13 @@ impl PlacementService {
         let Proposal { mut survey, wish, removed, before, repair, names_voters, names_ports, concerns_cores } =
             proposal;
         let (mut former_ports, follows) = (layout.ports.clone(), before.as_ref().map(|before| before.id));
-        let keeps = repair.is_some() && survey.layout.is_some() && !concerns_cores && (names_ports || names_settings);
-        let takes_replicas = keeps && names_ports && model::base::known_bugs::injected("added-port-takes-replicas");
+        let keeps_replicas_in_place = repair.is_some() && survey.layout.is_some() && !concerns_cores && (names_ports || names_settings);
+        let takes_replicas = keeps_replicas_in_place && names_ports && model::base::known_bugs::injected("added-port-takes-replicas");
         if takes_replicas {
             let added = survey.cluster.nodes.iter_mut().filter(|(node, _)| !layout.ports.contains_key(node));
             added.for_each(|(_, found)| found.site.port = None);
         }
-        let plan = match before.filter(|_| keeps && !takes_replicas) {
+        let plan = match before.filter(|_| keeps_replicas_in_place && !takes_replicas) {
             Some(before) => Plan::of_ports(&survey.cluster, &before, &removed, layout),
             None => Plan::with_repair(&mut survey.cluster, &wish, &removed, layout, repair.as_ref())?,
         };

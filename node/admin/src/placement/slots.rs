@@ -81,7 +81,7 @@ impl PlacementService {
         for (slot, count) in self.groups.records().flat_map(|group| group.machine().writes()) {
             *writes.entry(slot).or_default() += count;
         }
-        let of = |group| routing.share(group).map(|share| share.slots()).unwrap_or_default();
+        let slots_of = |group| routing.share(group).map(|share| share.slots()).unwrap_or_default();
         let mut body = message::SlotsResponse::default();
         for group in (0..cluster.map_or(0, |cluster| cluster.records_groups)).map(GroupId::Records) {
             let is_receiving = scale.open().is_some_and(|order| order.to == group);
@@ -96,8 +96,8 @@ impl PlacementService {
             let waits = lacks_backup.unwrap_or(waits);
             body.groups.push(message::SlotGroup {
                 group: group.to_string(),
-                slots: of(group).to_string(),
-                writes: of(group).iter().filter_map(|slot| writes.get(&slot)).sum(),
+                slots: slots_of(group).to_string(),
+                writes: slots_of(group).iter().filter_map(|slot| writes.get(&slot)).sum(),
                 waits,
             });
         }

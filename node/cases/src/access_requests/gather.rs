@@ -35,7 +35,7 @@ impl Found {
 }
 
 pub(super) struct GatheredPage {
-    /// Each with its place in the list.
+    /// Each with its position in the list.
     pub found: Vec<(Timed, Found)>,
     pub next_page_token: String,
     /// The kinds of record that were searched; `unchecked` has those that were not.
@@ -71,7 +71,7 @@ impl AccessService {
         };
         let history = acting(Function::QueryHistory, Dataset::Bci);
         let viewer = acting(Function::RecordView, Dataset::Niis);
-        let advance = acting(Function::ManifestView, Dataset::Apis);
+        let manifest_viewer = acting(Function::ManifestView, Dataset::Apis);
         let mut walk = match &viewer {
             Some(viewer) => reader.walk_person(viewer, requester),
             None => reader.walk_cases(admitted, &[], (None, None)),
@@ -79,7 +79,7 @@ impl AccessService {
         if history.is_some() {
             walk = reader.with_crossings(walk, requester);
         }
-        if advance.is_some() {
+        if manifest_viewer.is_some() {
             walk.tokens
                 .extend(ManifestReader::manifest_keys(requester).iter().map(|key| cases.records.case_token(key)));
         }
@@ -89,11 +89,11 @@ impl AccessService {
         let next = loop {
             let before = walk.after;
             let Some(row) = walk.next_row().await? else { break None };
-            let one = match (row.dataset, &history, &advance) {
+            let one = match (row.dataset, &history, &manifest_viewer) {
                 (Dataset::Bci, Some(history), _) => self.crossing(history, row.id, &ports, &zones).await?,
-                (Dataset::Apis, _, Some(advance)) => {
+                (Dataset::Apis, _, Some(manifest_viewer)) => {
                     let record = walk.record(row).await?;
-                    self.manifest_entry(advance, record, requester).await?
+                    self.manifest_entry(manifest_viewer, record, requester).await?
                 }
                 (Dataset::Niis, ..) => {
                     let seen = walk.open(row).await?;
@@ -109,7 +109,7 @@ impl AccessService {
             }
             found.push((row, one));
         };
-        let covers_manifests = advance.is_some() || !cases.manifests.has_flights().await?;
+        let covers_manifests = manifest_viewer.is_some() || !cases.manifests.has_flights().await?;
         let (mut searched, mut unchecked) = (Vec::new(), Vec::new());
         for (kind, is_searched) in [
             (RecordKind::Crossing, history.is_some()),

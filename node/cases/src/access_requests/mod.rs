@@ -119,7 +119,7 @@ impl AccessService {
         }
         let after = self.cases.case_reader.timed_place(&request.page_token)?;
         let (choices, _) = self.stored_choices(admitted, header.id).await?;
-        let (mut places, mut released, mut page_token) = (Vec::new(), Vec::new(), String::new());
+        let (mut cursors, mut released, mut page_token) = (Vec::new(), Vec::new(), String::new());
         // Each part of a bundle rechecks all of the requester's records. The loop is bounded: a case holds a limited
         // number of decisions, and the first undecided record ends it.
         let kinds = loop {
@@ -127,13 +127,13 @@ impl AccessService {
             if page.searched.is_empty() {
                 return Err(refusal("your account cannot search any travel records"));
             }
-            for (place, found) in page.found {
+            for (cursor, found) in page.found {
                 match choices.on(&self.key_of(header.id, requester, &found)) {
                     None => {
                         return Err(refusal("some are new, changed or undecided: review them first, on every page"));
                     }
                     Some(choice) if choice.decision == RELEASE => {
-                        places.push(place);
+                        cursors.push(cursor);
                         released.push(found);
                     }
                     Some(_) => {}
@@ -144,7 +144,7 @@ impl AccessService {
             }
             page_token = page.next_page_token;
         };
-        let (part, next) = part_after(&places, after)
+        let (part, next) = part_after(&cursors, after)
             .ok_or_else(|| refusal("they have changed since the previous part: start again with the first part"))?;
         let (mut records, mut shown) = (Vec::new(), vec![header.clone()]);
         for found in released.drain(part) {
@@ -172,11 +172,11 @@ impl AccessService {
     }
 }
 
-/// The part of the released records that follows a place, and its last place if more follow. Only released records
-/// count, because a short part would show that others were withheld. `None` if the place is not among them.
+/// The part of the released records that follows a cursor, and its last cursor if more follow. Only released records
+/// count, because a short part would show that others were withheld. `None` if the cursor is not among them.
 fn part_after<P: Copy + PartialEq>(released: &[P], after: Option<P>) -> Option<(Range<usize>, Option<P>)> {
     let start = match after {
-        Some(after) => released.iter().position(|place| *place == after)? + 1,
+        Some(after) => released.iter().position(|cursor| *cursor == after)? + 1,
         None => 0,
     };
     let end = released.len().min(start + PAGE_SIZE);

@@ -86,7 +86,7 @@ impl Choices {
         self.all.iter().find(|it| it.record == key.record && (it.content == key.content || it.decision == WITHHOLD))
     }
 
-    /// A retry can arrive after a later decision, which then stands.
+    /// Stores a decision, unless the record already has a later one: a retry can arrive out of order.
     fn set(&mut self, choice: Choice) {
         match self.all.iter().position(|it| it.record == choice.record) {
             Some(at) if self.all[at].logged > choice.logged => {}
@@ -157,7 +157,7 @@ impl AccessService {
         admitted: &Admitted,
         request: message::ReviewRecordsRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, id, cases) = (request_id(&request.request_id)?, record_id(&request.id)?, &self.cases);
+        let (id_of_request, id, cases) = (request_id(&request.request_id)?, record_id(&request.id)?, &self.cases);
         let (exemption, note) = describe(&request)?;
         let keys = request.records.iter().map(|key| Key::read(key)).collect::<Result<Vec<_>, _>>()?;
         let seen = cases.case_reader.case_by_id(admitted, id).await?;
@@ -184,7 +184,7 @@ impl AccessService {
         batch.put(collection(id), ENTRY, expect, choices.encode_to_vec(), Some(admitted.at.years_later(KEPT_YEARS)));
         cases
             .writer
-            .write_entries_audited(admitted, EventKind::CaseWrite, follow_up(own, id), &request_bytes, batch)
+            .write_entries_audited(admitted, EventKind::CaseWrite, follow_up(id_of_request, id), &request_bytes, batch)
             .await?;
         Ok(answer)
     }

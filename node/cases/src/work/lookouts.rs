@@ -44,10 +44,10 @@ impl Scanner {
             }
             let Some(record) = self.store.watched(id, None)? else { continue };
             let header = &record.header;
-            let Some(place) = &header.life.primary else { continue };
+            let Some(on_primary) = &header.life.primary else { continue };
             let writers = [header.created.by.clone(), header.life.written.by.clone()];
             let editor = edited.contains(&id).then(|| header.updated.by.clone());
-            items.push(Item::new(header, Facts::Lookout { stage: place.stage, until: place.until, writers, editor }));
+            items.push(Item::new(header, Facts::Lookout { stage: on_primary.stage, until: on_primary.until, writers, editor }));
         }
         Ok(items)
     }

@@ -170,13 +170,13 @@ impl Viewer {
         })
     }
 
-    pub fn tally(&self, main: &Snapshot, beside: &Snapshot) -> Tally {
+    pub fn tally(&self, main: &Snapshot, second_snapshot: &Snapshot) -> Tally {
         let (mut tally, mut alerted) = (Tally::default(), BTreeSet::new());
-        let with_hits = self.tally_travellers(beside, &mut tally);
+        let with_hits = self.tally_travellers(second_snapshot, &mut tally);
         for item in self.visible(main) {
             match (self.topic, &item.facts) {
                 (Topic::Alerts, Facts::Inspection { party, warnings, .. }) if *warnings > 0 => {
-                    let is_open = beside.marks.get(&item.id.to_string()).is_none_or(|covered| covered < warnings);
+                    let is_open = second_snapshot.marks.get(&item.id.to_string()).is_none_or(|covered| covered < warnings);
                     let is_new_party = is_open && alerted.insert(party.map_or(item.id.0, |party| party.0));
                     tally.add(&[&item.id.0, &warnings.to_be_bytes(), &[u8::from(is_open)]], is_new_party);
                 }
@@ -189,7 +189,7 @@ impl Viewer {
         }
         for (key, value) in &main.marks {
             let (value, counts) = match self.topic {
-                Topic::LateHits => beside.marks.get(key).map_or((0, true), |version| (*version, false)),
+                Topic::LateHits => second_snapshot.marks.get(key).map_or((0, true), |version| (*version, false)),
                 _ => (*value, *value > 0),
             };
             tally.add(&[key.as_bytes(), &value.to_be_bytes()], counts);
@@ -243,14 +243,14 @@ impl Viewer {
     }
 
     fn tally_other(&self, item: &Item, tally: &mut Tally) {
-        let has_more = self.has_further_function;
+        let sees_more = self.has_further_function;
         match (self.topic, &item.facts) {
             (Topic::Secondary, Facts::Inspection { state, .. }) => tally.add_item(item, *state == CaseState::Waiting),
             (Topic::SignOffs, Facts::Inspection { state: CaseState::Submitted, .. })
             | (Topic::Reviews, Facts::Moir { state: CaseState::Submitted, .. })
             | (Topic::Lanes, Facts::Crossing { .. }) => tally.add_item(item, true),
             (Topic::Escalations, Facts::Escalation { lookouts, has_partner_hit })
-                if (*has_partner_hit && has_more) || self.sees_any(lookouts) =>
+                if (*has_partner_hit && sees_more) || self.sees_any(lookouts) =>
             {
                 tally.add_item(item, true);
             }
@@ -263,7 +263,7 @@ impl Viewer {
             }
             (Topic::Lookouts, Facts::Changed { .. }) => tally.add_item(item, false),
             (Topic::Notices, Facts::Notice { number, is_own, is_read, needs_history })
-                if has_more || !needs_history =>
+                if sees_more || !needs_history =>
             {
                 tally.add(&[&item.id.0, &number.to_be_bytes(), &[u8::from(*is_read)]], *is_own);
             }

@@ -30,8 +30,8 @@ impl View {
     pub fn new(gate: &Gate, watcher: &Arc<Watcher>, admitted: &Admitted, topics: &[Topic]) -> Self {
         let viewers = Vec::from_iter(topics.iter().filter_map(|topic| Viewer::new(gate, admitted, *topic)));
         let mut contents = BTreeMap::new();
-        for (main, beside) in viewers.iter().map(Viewer::sources) {
-            for source in [main].into_iter().chain(beside) {
+        for (main, second) in viewers.iter().map(Viewer::sources) {
+            for source in [main].into_iter().chain(second) {
                 contents.entry(source).or_insert_with_key(|source| watcher.subscribe(source));
             }
         }
@@ -62,13 +62,13 @@ impl View {
 
     /// None if a source is unavailable.
     fn tally(&self, viewer: &Viewer) -> Option<Tally> {
-        let (main, beside) = viewer.sources();
-        let beside = match beside {
+        let (main, second) = viewer.sources();
+        let second = match second {
             Some(source) => self.snapshot(&source)?,
             None => Arc::default(),
         };
         let main = self.snapshot(&main)?;
-        Some(viewer.tally(&main, &beside))
+        Some(viewer.tally(&main, &second))
     }
 
     pub fn topics(&self) -> Vec<message::WorkTopic> {

@@ -27,7 +27,7 @@ struct Open {
 }
 
 /// A registered wait, which ends when this is dropped.
-pub(super) struct Place<'a> {
+pub(super) struct Permit<'a> {
     waiters: &'a Waiters,
     user: UserId,
 }
@@ -42,30 +42,30 @@ impl Waiters {
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn enter(&self, user: &UserId) -> Result<Place<'_>, ApiError> {
+    pub(super) fn enter(&self, user: &UserId) -> Result<Permit<'_>, ApiError> {
         let (mut open, now) = (self.open(), u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX));
         if open.total >= NODE_WAITS_MAX {
             return Err(ApiError::Overloaded { again: RETRY_AFTER });
         }
-        let own = open.by_user.get(user).copied().unwrap_or(0);
-        if own >= USER_WAITS_MAX || open.rates.take(user, now, 0).is_err() {
+        let user_waits = open.by_user.get(user).copied().unwrap_or(0);
+        if user_waits >= USER_WAITS_MAX || open.rates.take(user, now, 0).is_err() {
             return Err(ApiError::SlowDown {
                 text: format!("{user} has too many waits on this node"),
                 again: RETRY_AFTER,
             });
         }
         open.total += 1;
-        open.by_user.insert(user.clone(), own + 1);
-        Ok(Place { waiters: self, user: user.clone() })
+        open.by_user.insert(user.clone(), user_waits + 1);
+        Ok(Permit { waiters: self, user: user.clone() })
     }
 }
 
-impl Drop for Place<'_> {
+impl Drop for Permit<'_> {
     fn drop(&mut self) {
         let mut open = self.waiters.open();
         open.total -= 1;
-        if let Some(own @ 2..) = open.by_user.remove(&self.user) {
-            open.by_user.insert(self.user.clone(), own - 1);
+        if let Some(user_waits @ 2..) = open.by_user.remove(&self.user) {
+            open.by_user.insert(self.user.clone(), user_waits - 1);
         }
     }
 }

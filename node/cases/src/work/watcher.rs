@@ -93,7 +93,7 @@ impl Watcher {
         });
     }
 
-    /// Marks the sources that may have changed, until none is left.
+    /// Tells each source's task when the source may have changed, and drops unused sources. Ends when none is left.
     async fn follow(self: Arc<Self>) {
         let mut feed = Feed::default();
         loop {

@@ -168,14 +168,14 @@ async fn wait_for_entry(entry: Option<JoinHandle<()>>) -> bool {
     true
 }
 
-/// Adds queued events to a batch until it is full. Returns whether it is; an event that did not fit is left in `held`.
-fn fill(batch: &mut Vec<Waiting>, waiting: &mut mpsc::Receiver<Waiting>, held: &mut Option<Waiting>) -> bool {
+/// Adds queued events to a batch until it is full. Returns whether it is; an event that did not fit is left in `overflow`.
+fn fill(batch: &mut Vec<Waiting>, waiting: &mut mpsc::Receiver<Waiting>, overflow: &mut Option<Waiting>) -> bool {
     let mut bytes: usize = batch.iter().map(|one| one.bytes).sum();
     while batch.len() < AUDIT_BATCH_MAX {
         let Ok(next) = waiting.try_recv() else { return false };
         bytes += next.bytes;
         if bytes > COMMAND_BYTES_MAX / 2 {
-            *held = Some(next);
+            *overflow = Some(next);
             break;
         }
         batch.push(next);
@@ -188,13 +188,13 @@ async fn gather(
     first: Waiting,
     delay: Duration,
     waiting: &mut mpsc::Receiver<Waiting>,
-    held: &mut Option<Waiting>,
+    overflow: &mut Option<Waiting>,
 ) -> Vec<Waiting> {
     let mut batch = Vec::with_capacity(1 + waiting.len().min(AUDIT_BATCH_MAX));
     batch.push(first);
-    if !fill(&mut batch, waiting, held) && !delay.is_zero() {
+    if !fill(&mut batch, waiting, overflow) && !delay.is_zero() {
         tokio::time::sleep(delay).await;
-        fill(&mut batch, waiting, held);
+        fill(&mut batch, waiting, overflow);
     }
     batch
 }
@@ -202,9 +202,9 @@ async fn gather(
 async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, queued: IntGauge) {
     // One entry is in flight at a time; events that arrive meanwhile form the next batch.
     let mut under_way: Option<JoinHandle<()>> = None;
-    let mut held: Option<Waiting> = None;
+    let mut overflow: Option<Waiting> = None;
     loop {
-        let first = match held.take() {
+        let first = match overflow.take() {
             Some(first) => first,
             None => match waiting.recv().await {
                 Some(first) => first,
@@ -214,7 +214,7 @@ async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, queued: I
         // A single overlapping event does not mean that more will follow.
         let busy = wait_for_entry(under_way.take()).await && !waiting.is_empty();
         let delay = first.max_delay.max(Duration::from_millis(if busy { AUDIT_LINGER_MS } else { 0 }));
-        let batch = gather(first, delay, &mut waiting, &mut held).await;
+        let batch = gather(first, delay, &mut waiting, &mut overflow).await;
         queued.set(waiting.len() as i64);
         under_way = Some(tokio::spawn(write(home.clone(), batch).boxed()));
     }
@@ -308,16 +308,16 @@ mod tests {
 
     #[tokio::test]
     async fn a_batch_waits_for_a_timer_only_if_it_has_a_delay_and_room() {
-        let ((queue, mut queued), mut held) = (mpsc::channel(2), None);
+        let ((queue, mut queued), mut overflow) = (mpsc::channel(2), None);
         let send = |bytes| assert!(queue.try_send(waiting(bytes)).is_ok());
         send(1);
-        let at_once = gather(waiting(1), Duration::ZERO, &mut queued, &mut held).now_or_never();
+        let at_once = gather(waiting(1), Duration::ZERO, &mut queued, &mut overflow).now_or_never();
         assert_eq!(at_once.map(|batch| batch.len()), Some(2));
-        let delayed = gather(waiting(1), Duration::from_millis(20), &mut queued, &mut held);
+        let delayed = gather(waiting(1), Duration::from_millis(20), &mut queued, &mut overflow);
         let (batch, ()) = tokio::join!(delayed, async { send(1) });
         assert_eq!(batch.len(), 2);
         send(COMMAND_BYTES_MAX / 2);
-        let full = gather(waiting(1), Duration::from_secs(60), &mut queued, &mut held).now_or_never();
-        assert_eq!((full.map(|batch| batch.len()), held.is_some()), (Some(1), true));
+        let full = gather(waiting(1), Duration::from_secs(60), &mut queued, &mut overflow).now_or_never();
+        assert_eq!((full.map(|batch| batch.len()), overflow.is_some()), (Some(1), true));
     }
 }

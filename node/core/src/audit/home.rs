@@ -64,15 +64,15 @@ impl Home {
     pub async fn append(&self, events: Vec<EventDraft>) -> Result<(GroupId, Vec<Hash>), AuditError> {
         let (envelope, end) =
             (of_the_cluster(Command::AppendEvents(AppendEvents { events })), Instant::now() + DEADLINE);
-        let mut left = self.preferred().map_err(unavailable)?;
+        let mut untried = self.preferred().map_err(unavailable)?;
         let home =
-            left.first().map(|group| group.id()).ok_or_else(|| AuditError::Unavailable("it is not here".into()))?;
+            untried.first().map(|group| group.id()).ok_or_else(|| AuditError::Unavailable("it is not here".into()))?;
         if planted(KnownBug::NoOtherLogStandsIn) {
-            left.truncate(1);
+            untried.truncate(1);
         }
         loop {
-            let group = left.remove(left.iter().position(|group| is_in_reach(group)).unwrap_or(0));
-            let another = || Instant::now() < end && left.iter().any(|other| is_in_reach(other));
+            let group = untried.remove(untried.iter().position(|group| is_in_reach(group)).unwrap_or(0));
+            let another = || Instant::now() < end && untried.iter().any(|other| is_in_reach(other));
             // Wait for a reachable group however slow it is: under overload a retry would double the load.
             let is_lost = async {
                 while is_in_reach(group) || !another() {
@@ -90,7 +90,7 @@ impl Home {
                     Err(error) if !another() => return Err(error),
                     Err(_) => {}
                 },
-                () = is_lost, if !left.is_empty() => {}
+                () = is_lost, if !untried.is_empty() => {}
             }
         }
     }

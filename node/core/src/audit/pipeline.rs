@@ -118,7 +118,7 @@ impl Pipeline {
 
     /// Encrypts a payload into an event.
     pub fn draft(&self, header: EventHeader, payload: &EventPayload) -> Result<EventDraft, AuditError> {
-        let sealed = self.keys.seal_event(header.id, &payload.to_cbor());
+        let encrypted = self.keys.seal_event(header.id, &payload.to_cbor());
         let ring = self.keys.ring();
         let subjects = subjects(payload, UnixMillis(header.at_ms));
         let entries = ways(header.id, payload);
@@ -126,7 +126,7 @@ impl Pipeline {
         let review =
             ReviewMark::all(payload).next().map(|it| ring.position(&ReviewMark::list(&header.agency, &it.port)));
         let tokens = tokens.chain(entries.iter().map(|way| ring.disclosed(way))).chain(review).collect();
-        Ok(EventDraft { header, payload: sealed.map_err(|error| AuditError::Seal(error.to_string()))?, tokens })
+        Ok(EventDraft { header, payload: encrypted.map_err(|error| AuditError::Seal(error.to_string()))?, tokens })
     }
 
     /// Makes an event durable by the quorum.
@@ -138,16 +138,16 @@ impl Pipeline {
     #[doc(hidden)]
     pub async fn keep(
         &self,
-        keeping: AuditDestination<'_>,
+        destination: AuditDestination<'_>,
         mut header: EventHeader,
         payload: &EventPayload,
     ) -> Result<Kept, AuditError> {
-        if matches!(keeping, AuditDestination::Spools(_)) {
+        if matches!(destination, AuditDestination::Spools(_)) {
             header.released_by = ReleasedBy::Spool.number();
         }
         let draft = self.draft(header, payload)?;
         // The rare paths are boxed, so that every request's future stays small.
-        match keeping {
+        match destination {
             AuditDestination::Quorum => self.by_quorum(draft).await,
             AuditDestination::Spools(island) => Box::pin(island.record(draft)).await.map(Kept::spooled),
             AuditDestination::Either(island, port, patience) => {
@@ -179,7 +179,7 @@ impl Pipeline {
     #[doc(hidden)]
     pub async fn release<T: Answer>(
         &self,
-        keeping: AuditDestination<'_>,
+        destination: AuditDestination<'_>,
         mut answer: Unreleased<T>,
     ) -> Result<Released<T>, AuditError> {
         let nonce = self.nonces.draw();
@@ -201,7 +201,7 @@ impl Pipeline {
             tokio::spawn(Box::pin(async move { pipeline.record(header, &payload).await }));
             return Ok(answer.release(Kept { receipt: Receipt(digest), by: ReleasedBy::Quorum, group: FIRST }));
         }
-        let kept = self.keep(keeping, answer.header.clone(), &answer.payload).await?;
+        let kept = self.keep(destination, answer.header.clone(), &answer.payload).await?;
         self.steps.reached(Step::Released);
         Ok(answer.release(kept))
     }

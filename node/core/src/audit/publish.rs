@@ -108,7 +108,7 @@ pub struct Witnesses {
     /// Specifies how many witnesses must cosign before the first checkpoint after a start is published.
     trust: Trust,
     /// Each witness with its endpoint.
-    asked: Vec<(Witness, Place)>,
+    endpoints: Vec<(Witness, Place)>,
     /// How often they are contacted.
     pub every: Duration,
 }
@@ -116,12 +116,12 @@ pub struct Witnesses {
 impl Witnesses {
     /// The witnesses of a policy, with their endpoints.
     pub fn new(trust: &Trust, every: Duration) -> Result<Self, String> {
-        let place = |witness: &Witness| {
+        let endpoint = |witness: &Witness| {
             let url = witness.url.as_ref().ok_or_else(|| format!("witness {} has no URL", witness.name))?;
             Ok((witness.clone(), Place::parse(url)?))
         };
-        let asked = trust.witnesses().iter().map(place).collect::<Result<_, String>>()?;
-        Ok(Self { trust: trust.clone(), asked, every })
+        let endpoints = trust.witnesses().iter().map(endpoint).collect::<Result<_, String>>()?;
+        Ok(Self { trust: trust.clone(), endpoints, every })
     }
 }
 
@@ -177,7 +177,7 @@ struct WitnessReplies {
 /// A witness and what it last saw of the year being published.
 struct WitnessState {
     witness: Witness,
-    place: Place,
+    endpoint: Place,
     seen: u64,
 }
 
@@ -230,10 +230,10 @@ impl Publisher {
         metrics: &PublishMetrics,
     ) -> Self {
         let metrics = metrics.of(group.id().to_string());
-        let Witnesses { trust, asked: endpoints, every } = witnesses;
+        let Witnesses { trust, endpoints, every } = witnesses;
         let is_confirmed = endpoints.is_empty();
         let witness_states =
-            endpoints.into_iter().map(|(witness, place)| WitnessState { witness, place, seen: 0 }).collect();
+            endpoints.into_iter().map(|(witness, endpoint)| WitnessState { witness, endpoint, seen: 0 }).collect();
         Self {
             group,
             key,
@@ -343,7 +343,7 @@ impl Publisher {
     /// entry that records it, without a note.
     async fn compare(&self, size: u64) -> Result<(Hash, Publish), Unpublished> {
         let (roots, voters) = self.group.roots(size).await?;
-        let own = self.group.read(|state| state.root_at(size))?;
+        let local_root = self.group.read(|state| state.root_at(size))?;
         let verdict = judge(&roots, voters);
         let entry = Publish { size, roots, voters: voters as u16, note: None };
         match verdict {
@@ -352,7 +352,7 @@ impl Publisher {
                 self.propose(entry).await?;
                 Err(Unpublished::Split(size))
             }
-            Verdict::Root(root) if own == Some(root) => Ok((root, entry)),
+            Verdict::Root(root) if local_root == Some(root) => Ok((root, entry)),
             // This replica's root differs from the majority's. Applying the entry stops this replica, so that another
             // becomes the leader.
             Verdict::Root(_) => {
@@ -403,13 +403,13 @@ impl Publisher {
         let shown_size = latest.map_or(0, |(_, size)| size);
         let request = AddCheckpoint { old: 0, proof: Vec::new(), note: shown };
         let answers = join_all(
-            self.witness_states.iter().map(async |it| it.place.ask(&*self.network, &it.witness, &request).await),
+            self.witness_states.iter().map(async |it| it.endpoint.ask(&*self.network, &it.witness, &request).await),
         );
         let (mut away, mut heard) = (Vec::new(), 0);
         for (answer, witness_state) in answers.await.into_iter().zip(&mut self.witness_states) {
             match answer {
                 Ok(Answer::Cosigned(_)) => witness_state.seen = shown_size,
-                Ok(Answer::LastIs(seen)) if seen > size && !witness_state.place.is_authenticated() => {
+                Ok(Answer::LastIs(seen)) if seen > size && !witness_state.endpoint.is_authenticated() => {
                     away.push(format!("{}: claims a longer log, over plain HTTP", witness_state.witness.name));
                     continue;
                 }
@@ -456,7 +456,7 @@ impl Publisher {
                 }
                 let proof = group.read(|state| state.consistency(shard, seen, size))?;
                 let request = AddCheckpoint { old: seen, proof, note: plain.clone() };
-                match witness_state.place.ask(network, &witness_state.witness, &request).await {
+                match witness_state.endpoint.ask(network, &witness_state.witness, &request).await {
                     Ok(Answer::LastIs(last)) => seen = last,
                     Ok(Answer::Cosigned(signatures)) => return Ok((size, Ok(signatures))),
                     Err(error) => return Ok((seen, Err(error))),
@@ -474,7 +474,7 @@ impl Publisher {
             let witness = witness_state.witness.name.clone();
             match cosigned {
                 Ok(signatures) => replies.note = signatures.into_iter().fold(replies.note, Note::with),
-                Err(reason) if reason.reports_fork() && witness_state.place.is_authenticated() => {
+                Err(reason) if reason.reports_fork() && witness_state.endpoint.is_authenticated() => {
                     replies.objection = Some(Unpublished::Disowned { witness, reason });
                 }
                 Err(error) => replies.away.push(format!("{witness}: {error}")),
@@ -491,8 +491,8 @@ impl Publisher {
         let Some(Noted { size, note, .. }) = published.latest.filter(of_year) else { return Ok(()) };
         let Ok(note) = Note::parse(note.as_bytes()) else { return Ok(()) };
         self.last_asked = Some(Instant::now());
-        let had = published.witnessed.filter(|witnessed| witnessed.size == size);
-        let note = had.and_then(|had| Note::parse(had.note.as_bytes()).ok()).unwrap_or(note);
+        let last_cosigned = published.witnessed.filter(|witnessed| witnessed.size == size);
+        let note = last_cosigned.and_then(|last_cosigned| Note::parse(last_cosigned.note.as_bytes()).ok()).unwrap_or(note);
         let cosignatures = note.signatures.len();
         if cosignatures > self.witness_states.len() {
             return Ok(());

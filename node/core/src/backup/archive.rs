@@ -264,11 +264,11 @@ impl Archive {
         self.next_after(&AtomicU64::new(0))
     }
 
-    /// An unused name for a backup. Concurrent writers share `taken`, the highest backup number allocated so far.
-    pub(super) fn next_after(&self, taken: &AtomicU64) -> Result<String> {
+    /// An unused name for a backup. Concurrent writers share `last_number`, the highest backup number allocated so far.
+    pub(super) fn next_after(&self, last_number: &AtomicU64) -> Result<String> {
         let stored = self.folders()?.iter().filter_map(|name| number_of(name)).max();
-        taken.fetch_max(stored.unwrap_or(0), Ordering::SeqCst);
-        Ok(format!("{BACKUP}{:08}", taken.fetch_add(1, Ordering::SeqCst) + 1))
+        last_number.fetch_max(stored.unwrap_or(0), Ordering::SeqCst);
+        Ok(format!("{BACKUP}{:08}", last_number.fetch_add(1, Ordering::SeqCst) + 1))
     }
 
     /// A backup up to its last intact, correctly chained manifest, and the error if more follow.

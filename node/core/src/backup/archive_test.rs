@@ -140,15 +140,15 @@ fn a_backup_store_belongs_to_the_first_node_that_claims_it() {
 #[test]
 fn the_backup_fixture_is_readable_and_matches_the_written_format() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
-    let (written, kept, fixture) =
+    let (written, from_fixture, fixture) =
         (archive(&dirs[0]), archive(&dirs[1]), include_str!("../../../../formats/backup.txt"));
     back_up(&written, &["rows of a state"]);
     let lines: String = files(&written).iter().map(|(name, bytes)| format!("{name} {}\n", to_hex(bytes))).collect();
     assert!(lines == fixture, "the current format is:\n{lines}");
     for (name, bytes) in fixture.lines().filter_map(|line| line.split_once(' ')) {
-        kept.vault.write(name, &from_hex(bytes).expect("hexadecimal")).expect("writes");
+        from_fixture.vault.write(name, &from_hex(bytes).expect("hexadecimal")).expect("writes");
     }
-    assert_eq!(verified(&kept).expect("is intact"), 22);
+    assert_eq!(verified(&from_fixture).expect("is intact"), 22);
 }
 
 #[test]

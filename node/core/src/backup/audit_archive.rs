@@ -19,10 +19,10 @@ const NAMED_MAX: u64 = 100;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct ArchiveFlags {
-    /// Also read every object of the audit archive in this place: the nodes' --archive
+    /// Also read every object of the audit archive at this location: the nodes' --archive
     #[arg(long, value_name = "PLACE")]
     archive: Option<PathBuf>,
-    /// And in its second place
+    /// Also read the archive's second copy: the nodes' --archive-copy
     #[arg(long, value_name = "PLACE", requires = "archive")]
     archive_copy: Option<PathBuf>,
 }

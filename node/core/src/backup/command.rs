@@ -264,10 +264,10 @@ async fn run(command: Command) -> Result<()> {
         Command::Backup(Backup::Verify { from, audit, scratch }) => {
             let archives = from.archives().await?;
             let Some(objects) = audit.open(&archives)? else { return verify(&archives) };
-            let place = EmptyDir::create(scratch.ok_or_else(|| refused("--archive needs --scratch"))?)?;
+            let work_dir = EmptyDir::create(scratch.ok_or_else(|| refused("--archive needs --scratch"))?)?;
             let (verified, found) = (verify(&archives), gather(&archives, None)?);
-            let report = audit_archive::check_backups(&objects, place.engine()?, &found).await;
-            place.clear()?;
+            let report = audit_archive::check_backups(&objects, work_dir.engine()?, &found).await;
+            work_dir.clear()?;
             verified.and(report.and_then(|report| print(report.to_json()).and(report.expect_whole())))
         }
         Command::Backup(Backup::Salvage { data_dir, to, without, key }) => {
@@ -297,14 +297,14 @@ async fn run(command: Command) -> Result<()> {
                 let all: BTreeSet<GroupId> = pick(&found, &wish)?.into_keys().filter(|it| it.is_records()).collect();
                 wish = wish.turning_back(&if group.is_empty() { all } else { group.into_iter().collect() }, until);
             }
-            let (picks, place) = (pick(&found, &wish)?, EmptyDir::create(scratch)?);
+            let (picks, work_dir) = (pick(&found, &wish)?, EmptyDir::create(scratch)?);
             let rehearsed =
-                rehearse_with(place.engine()?, &picks, &Vec::from_iter(&archives), wish, &print_progress).await;
+                rehearse_with(work_dir.engine()?, &picks, &Vec::from_iter(&archives), wish, &print_progress).await;
             let checked = objects.as_ref().zip(rehearsed.as_ref().ok());
             let report = checked.map(|(objects, (restoring, _))| audit_archive::check(objects, restoring));
             let sites = (!full_replication).then_some(&sites);
             let text = rehearsed.and_then(|(restoring, plan)| plan_file(&restoring, plan, sites, &archives));
-            place.clear()?;
+            work_dir.clear()?;
             print(text?)?;
             report.map_or(Ok(()), |report| report?.expect_readable())
         }
@@ -342,8 +342,8 @@ async fn apply(path: &Path, from: Sources, node_id: u64, data_dir: PathBuf) -> R
     let ((plan, layout), ring) = (plan_in(&note, path)?, from.key.ring().await?);
     let archives = from.archives().await?;
     let ledgers = Vec::from_iter(&archives);
-    let (found, (place, _lock)) = (gather(&archives, None)?, EmptyDir::for_restore(data_dir, epoch_of(&note))?);
-    let (engine, node) = (place.engine()?, NodeId(node_id));
+    let (found, (target_dir, _lock)) = (gather(&archives, None)?, EmptyDir::for_restore(data_dir, epoch_of(&note))?);
+    let (engine, node) = (target_dir.engine()?, NodeId(node_id));
     let restore = NodeRestore {
         engine,
         node,
@@ -357,10 +357,10 @@ async fn apply(path: &Path, from: Sources, node_id: u64, data_dir: PathBuf) -> R
         Some(layout) => sharded::restore_node(restore, &plan, layout, &repairs).await,
         None => restore_node(restore).await.map(|(_, epoch)| epoch),
     };
-    let epoch = done.or_else(|error| place.clear().and(Err(error)))?;
-    place.remove(RESTORING_FILE)?;
+    let epoch = done.or_else(|error| target_dir.clear().and(Err(error)))?;
+    target_dir.remove(RESTORING_FILE)?;
     let key = |group| ring.log_key(&epoch.origin(plan.cluster, group)).map(|key| key.verifier().to_string());
-    let added = Identity::of_directory(&place.0).map_err(refused)?.groups.into_iter().filter(|it| *it > FIRST);
+    let added = Identity::of_directory(&target_dir.0).map_err(refused)?.groups.into_iter().filter(|it| *it > FIRST);
     let added = added.map(key).collect::<std::result::Result<Vec<_>, _>>().map_err(refused)?;
     let first = key(FIRST).map_err(refused)?;
     print(
@@ -407,10 +407,10 @@ struct EmptyDir(PathBuf);
 impl EmptyDir {
     fn create(path: PathBuf) -> Result<Self> {
         io_at(&path, std::fs::create_dir_all(&path))?;
-        let place = Self(path);
-        match place.entries()?.is_empty() {
-            true => Ok(place),
-            false => Err(refused(format!("{} is not empty; nothing was changed", place.0.display()))),
+        let empty_dir = Self(path);
+        match empty_dir.entries()?.is_empty() {
+            true => Ok(empty_dir),
+            false => Err(refused(format!("{} is not empty; nothing was changed", empty_dir.0.display()))),
         }
     }
 
@@ -419,12 +419,12 @@ impl EmptyDir {
     fn for_restore(path: PathBuf, epoch: Epoch) -> Result<(Self, File)> {
         let (marker, epoch) = (path.join(RESTORING_FILE), epoch.to_string());
         let is_marked = std::fs::read_to_string(&marker).is_ok_and(|marked| marked == epoch);
-        let place = if is_marked && !path.join(identity::FILE).exists() { Self(path) } else { Self::create(path)? };
+        let empty_dir = if is_marked && !path.join(identity::FILE).exists() { Self(path) } else { Self::create(path)? };
         let mut file = io_at(&marker, File::options().create(true).write(true).truncate(false).open(&marker))?;
-        file.try_lock().map_err(|error| refused(format!("{} is being restored: {error}", place.0.display())))?;
+        file.try_lock().map_err(|error| refused(format!("{} is being restored: {error}", empty_dir.0.display())))?;
         io_at(&marker, file.write_all(epoch.as_bytes()).and_then(|()| file.sync_all()))?;
-        place.entries()?.iter().filter(|name| *name != RESTORING_FILE).try_for_each(|name| place.remove(name))?;
-        Ok((place, file))
+        empty_dir.entries()?.iter().filter(|name| *name != RESTORING_FILE).try_for_each(|name| empty_dir.remove(name))?;
+        Ok((empty_dir, file))
     }
 
     fn remove(&self, name: &str) -> Result<()> {

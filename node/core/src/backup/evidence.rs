@@ -26,9 +26,9 @@ pub(super) fn owner(node: NodeId, cluster: ClusterId, epoch: impl Display) -> St
 /// incarnations (`deposit`) saved in its backup store.
 pub async fn known(env: &Env, ring: &Keyring, identity: &Identity) -> Known {
     let archive = env.vault.clone().map(|vault| Archive { vault, ring: Arc::new(ring.clone()) });
-    let (owner, own) = (owner(identity.node, identity.cluster, identity.epoch), identity.clone());
+    let (owner, owned_identity) = (owner(identity.node, identity.cluster, identity.epoch), identity.clone());
     let deposit = read(archive.clone(), env.work, move |archive| archive.incarnation(&owner)).await;
-    let entries = read(archive, env.work, move |archive| last_entries(archive, &own));
+    let entries = read(archive, env.work, move |archive| last_entries(archive, &owned_identity));
     let backed_up = Box::pin(async move { entries.await.unwrap_or_default() });
     Known { level: identity.format, backed_up, deposit: deposit.flatten() }
 }
@@ -47,10 +47,10 @@ async fn read<T: Send + 'static>(
 }
 
 fn last_entries(archive: &Archive, identity: &Identity) -> Result<Committed> {
-    let (own, mut entries) = ((identity.cluster, identity.epoch, identity.node), Committed::new());
+    let (this_node, mut entries) = ((identity.cluster, identity.epoch, identity.node), Committed::new());
     for name in archive.backups()? {
         // Skip salvaged backups: they may have entries that were never committed.
-        let last = archive.last_manifest(&name)?.filter(|it| (it.cluster, it.epoch, it.node) == own && !it.salvaged);
+        let last = archive.last_manifest(&name)?.filter(|it| (it.cluster, it.epoch, it.node) == this_node && !it.salvaged);
         entries.extend(last.into_iter().flat_map(|last| last.groups).map(|(group, part)| (group, part.end)));
     }
     Ok(entries)

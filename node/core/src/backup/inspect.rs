@@ -22,9 +22,9 @@ const PAGE: usize = 512;
 
 /// Show what a node's directory holds, without a cluster.
 ///
-/// Prints JSON, one document a line. Of a year of an audit group: first {"cluster","node","group","year","first","size","latest",
-/// "witnessed","split_at"}, then {"index","leaf","payload"} for each event, bytes in hexadecimal. `portcullis audit verify --node-dir DIR`
-/// reads this.
+/// Prints one year of an audit group's log as JSON lines: first {"cluster","node","group","year","first","size",
+/// "latest","witnessed","split_at"}, then {"index","leaf","payload"} for each event, with bytes in hexadecimal.
+/// `portcullis audit verify --node-dir DIR` reads this.
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-node inspect")]
 struct Arguments {

@@ -142,10 +142,10 @@ impl Running {
         let (groups, work) = (&self.keeper.groups, self.keeper.work);
         let warn = |error: &BackupError| tracing::warn!(%error, "the backup store is no witness of the data directory");
         let (archive, owner) = (self.archive(), self.owner());
-        let Ok(kept) = run_blocking(work, move || archive.incarnation(&owner)).await.inspect_err(warn) else {
+        let Ok(recorded) = run_blocking(work, move || archive.incarnation(&owner)).await.inspect_err(warn) else {
             return Ok(());
         };
-        if let Some(current) = groups.renew_deposit(kept.as_deref()).await? {
+        if let Some(current) = groups.renew_deposit(recorded.as_deref()).await? {
             let (archive, owner) = (self.archive(), self.owner());
             drop(run_blocking(work, move || archive.keep_incarnation(&owner, &current)).await.inspect_err(warn));
         }
@@ -267,8 +267,8 @@ impl Running {
             (open.name.clone(), open.manifests, Manifest { root_key, ..open.next_manifest(round, added) })
         };
         let (archive, manifests) = (self.archive(), Vec::from_iter(extended.iter().map(manifest)));
-        let (sealed, result) = run_blocking(self.keeper.work, move || Ok(seal_in_order(&archive, manifests))).await?;
-        for ((open, _), (digest, manifest)) in extended.into_iter().zip(sealed) {
+        let (written_manifests, result) = run_blocking(self.keeper.work, move || Ok(seal_in_order(&archive, manifests))).await?;
+        for ((open, _), (digest, manifest)) in extended.into_iter().zip(written_manifests) {
             open.advance(digest, &manifest);
         }
         result.map(|()| current)
@@ -346,9 +346,9 @@ fn seal_in_order(
     archive: &Archive,
     manifests: Vec<(String, usize, Manifest)>,
 ) -> (Vec<(Digest, Manifest)>, Result<()>) {
-    let mut sealed = Vec::new();
+    let mut written_manifests = Vec::new();
     let result = manifests.into_iter().try_for_each(|(name, number, manifest)| {
-        archive.seal(&name, number, &manifest).map(|digest| sealed.push((digest, manifest)))
+        archive.seal(&name, number, &manifest).map(|digest| written_manifests.push((digest, manifest)))
     });
-    (sealed, result)
+    (written_manifests, result)
 }

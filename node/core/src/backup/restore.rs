@@ -117,9 +117,9 @@ fn refuse_fork(found: &[Found], group: GroupId, picked: &Found) -> Result<()> {
     let backups =
         found.iter().filter(|it| node_of(it) == Some(node) && it.chain.last().is_some_and(|it| !it.1.salvaged));
     let ends = backups.chain([picked]).flat_map(|it| it.chain.parts(group)).map(|part| part.end);
-    let own = Vec::from_iter(ends.chain(states));
+    let picked_entries = Vec::from_iter(ends.chain(states));
     for (other, entry) in found.iter().filter_map(|it| node_of(it).zip(committed(it))) {
-        if own.iter().any(|own| *own > entry && own.index <= entry.index) {
+        if picked_entries.iter().any(|it| *it > entry && it.index <= entry.index) {
             return Err(refused(format!(
                 "the backups of nodes {node} and {other} have different histories of {group} at entry {}: one of the nodes \
                  was rolled back and went on. Find out which, and leave out each --from that it has written since",
@@ -189,8 +189,8 @@ pub(super) async fn rehearse_with(
         let open = |object| found.archive.get(&found.name, object).map_err(|error| error.to_string());
         let index = restoring.take(*group, (&found.chain, &open), wish.until(*group)).await?;
         let is_open_ended = last.salvaged || last.behind.contains(group);
-        let heard = if is_open_ended { restoring.read(*group, |state| state.position())?.time } else { last.time };
-        let complete_until = Moment(wish.until(*group).map_or(heard, |until| until.min(heard)));
+        let covered_until = if is_open_ended { restoring.read(*group, |state| state.position())?.time } else { last.time };
+        let complete_until = Moment(wish.until(*group).map_or(covered_until, |until| until.min(covered_until)));
         sources.insert(
             *group,
             Source { node: last.node, manifest: *manifest, salvaged: last.salvaged, complete_until, index },
@@ -360,9 +360,9 @@ pub async fn restore_node(restore: NodeRestore<'_>) -> Result<(Plan, Epoch)> {
     let plan: Plan =
         serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
     check_note(note, &plan, node)?;
-    let (restoring, again) =
+    let (restoring, repeated_plan) =
         rehearse_with(engine.clone(), &picks_of(found, &plan)?, ledgers, plan.wish.clone(), begins).await?;
-    if again != plan {
+    if repeated_plan != plan {
         return Err(refused(MISMATCH));
     }
     let (events, format) = (approval(&restoring, ring, &plan, note)?, highest_level(&restoring)?);

@@ -92,13 +92,13 @@ pub(super) fn functions(account: &Account) -> Topic {
     }
     let can_be_granted = |function: &Function| !granted.contains(function) && may_hold(profile.category, *function);
     let mut named = BTreeSet::new();
-    for (helper, users) in SUPPORTING_FUNCTIONS.iter().filter(|(helper, _)| can_be_granted(helper)) {
-        let users = listed(users.iter().filter(|it| granted.contains(*it)));
-        if !users.is_empty() && built_in(account).is_empty() {
+    for (helper, dependants) in SUPPORTING_FUNCTIONS.iter().filter(|(helper, _)| can_be_granted(helper)) {
+        let dependants = listed(dependants.iter().filter(|it| granted.contains(*it)));
+        if !dependants.is_empty() && built_in(account).is_empty() {
             named.insert(*helper);
             topic.add(
                 Severity::Warning,
-                format!("lacks {helper}, which goes with {users}"),
+                format!("lacks {helper}, which goes with {dependants}"),
                 grant(&profile.user, *helper),
             );
         }

@@ -130,7 +130,7 @@ impl SessionService {
         Ok(directory.read(|state| Ok((state.0.passkeys(&admitted.caller.user)?, state.0.requires_passkeys()?)))?)
     }
 
-    async fn release_own<T: Answer>(&self, call: Call, admitted: &Admitted, body: T) -> Reply<T> {
+    async fn audit_and_release<T: Answer>(&self, call: Call, admitted: &Admitted, body: T) -> Reply<T> {
         self.requests
             .release(admitted, Unreleased::new(body, None, admitted.event(call.kind), admitted.payload()))
             .await
@@ -145,7 +145,7 @@ impl SessionService {
         let ceremony = Ceremony::new(admitted, &request.origin, purpose)?;
         self.check_passkey_level(admitted).await?;
         let options = self.expected(admitted, &ceremony, self.gate.request_id()).request_options();
-        self.release_own(CHALLENGE, admitted, message::PasskeyOptionsResponse { options, audit: None }).await
+        self.audit_and_release(CHALLENGE, admitted, message::PasskeyOptionsResponse { options, audit: None }).await
     }
 
     /// Verifies an assertion. As with passwords, all failures are audited in the log and refused alike.
@@ -158,8 +158,8 @@ impl SessionService {
     ) -> Result<Assertion, ApiError> {
         self.admission.try_password(admitted)?;
         let (credential, challenge) = (credential_in(&request)?, challenge_id(&request.client_data)?);
-        let (held, _) = self.current_passkeys(admitted).await?;
-        let found = held.keys.into_iter().find(|it| it.credential_id == credential && it.host == ceremony.site.host);
+        let (registered, _) = self.current_passkeys(admitted).await?;
+        let found = registered.keys.into_iter().find(|it| it.credential_id == credential && it.host == ceremony.site.host);
         let fault = match found {
             None => PasskeyFault::Unknown,
             Some(passkey) => {
@@ -209,18 +209,18 @@ impl SessionService {
     /// The caller's passkeys, if their session may add one now. The state machine checks the same, but only this check
     /// can ask the user to re-authenticate.
     async fn passkeys_to_extend(&self, admitted: &Admitted) -> Result<Passkeys, ApiError> {
-        let (held, _) = self.current_passkeys(admitted).await?;
+        let (registered, _) = self.current_passkeys(admitted).await?;
         // The user may have just re-authenticated.
         let mut renewed = admitted.clone();
         self.gate.authorise(&mut renewed, Need::Session).await?;
         if session_of(&renewed)?.path != LogOnPath::Password {
             return Err(Invalid::new("passkey", "sign in with your password to add one".into()).into());
         }
-        held.check_room()?;
-        if !held.keys.is_empty() {
+        registered.check_room()?;
+        if !registered.keys.is_empty() {
             self.gate.check_passkey(&renewed).await?;
         }
-        if session_of(&renewed)?.is_fresh(renewed.at) { Ok(held) } else { Err(ApiError::StepUpNeeded) }
+        if session_of(&renewed)?.is_fresh(renewed.at) { Ok(registered) } else { Err(ApiError::StepUpNeeded) }
     }
 
     async fn prepare_passkey(
@@ -229,10 +229,10 @@ impl SessionService {
         request: message::PasskeyOptionsRequest,
     ) -> Reply<message::PasskeyOptionsResponse> {
         let ceremony = Ceremony::new(admitted, &request.origin, Purpose::Register(session_of(admitted)?.handle))?;
-        let held = self.passkeys_to_extend(admitted).await?;
+        let registered = self.passkeys_to_extend(admitted).await?;
         let expected = self.expected(admitted, &ceremony, self.gate.request_id());
-        let options = expected.creation_options(admitted.caller.user.as_str(), &held.keys);
-        self.release_own(PREPARE, admitted, message::PasskeyOptionsResponse { options, audit: None }).await
+        let options = expected.creation_options(admitted.caller.user.as_str(), &registered.keys);
+        self.audit_and_release(PREPARE, admitted, message::PasskeyOptionsResponse { options, audit: None }).await
     }
 
     async fn register_passkey(
@@ -266,14 +266,14 @@ impl SessionService {
 
     async fn list_passkeys(&self, admitted: &Admitted) -> Reply<message::ListPasskeysResponse> {
         session_of(admitted)?;
-        let (held, required) = self.current_passkeys(admitted).await?;
-        let shown = held.keys.into_iter().map(|it| message::PasskeyInfo {
+        let (registered, required) = self.current_passkeys(admitted).await?;
+        let shown = registered.keys.into_iter().map(|it| message::PasskeyInfo {
             id: it.id().to_string(),
             added_at: it.added.rfc3339_seconds(),
             name: it.name,
             host: it.host,
         });
         let body = message::ListPasskeysResponse { passkeys: shown.collect(), required, audit: None };
-        self.release_own(LIST, admitted, body).await
+        self.audit_and_release(LIST, admitted, body).await
     }
 }

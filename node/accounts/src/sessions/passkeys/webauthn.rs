@@ -41,8 +41,8 @@ impl Expected {
             .to_string()
     }
 
-    pub fn creation_options(&self, user: &str, held: &[Passkey]) -> String {
-        let here = held.iter().filter(|it| it.host == self.site.host);
+    pub fn creation_options(&self, user: &str, registered: &[Passkey]) -> String {
+        let here = registered.iter().filter(|it| it.host == self.site.host);
         let excluded = Vec::from_iter(here.map(|it| json!({ "type": "public-key", "id": encode(&it.credential_id) })));
         let algorithms = ALGORITHMS.map(|alg| json!({ "type": "public-key", "alg": alg }));
         let options = json!({

@@ -21,7 +21,7 @@ use raft::remote::Probe;
 use super::{ArchiveMetrics, Objects, Settings};
 use crate::runtime::env::Work;
 
-/// The pause between steps, and while there is nothing to do.
+/// `PAUSE` follows each step. `IDLE` is the polling interval while there is nothing to do.
 const PAUSE: Duration = Duration::from_millis(20);
 const IDLE: Duration = Duration::from_secs(2);
 const DEADLINE: Duration = Duration::from_secs(5);

@@ -41,15 +41,15 @@ impl Findings {
 }
 
 /// One storage location of the archive.
-struct Place {
+struct Location {
     vault: Arc<dyn Vault>,
     /// The flag that identifies the location in errors. Users see these errors and must not learn the path.
     flag: &'static str,
 }
 
 pub struct Objects {
-    first: Place,
-    second: Option<Place>,
+    first: Location,
+    second: Option<Location>,
     ring: Keyring,
     /// The most recently used first.
     cache: Mutex<VecDeque<(Hash, Arc<SegmentRows>)>>,
@@ -76,7 +76,7 @@ pub fn are_one_place(first: &dyn Vault, second: &dyn Vault) -> bool {
     first == second
 }
 
-impl Place {
+impl Location {
     /// Reads a segment's object and verifies its digest.
     fn read(&self, group: GroupId, segment: &Segment) -> Result<Vec<u8>> {
         let (name, flag) = (name_of(group, segment), self.flag);
@@ -104,7 +104,7 @@ impl Place {
 impl Objects {
     pub fn new(vault: Arc<dyn Vault>, copy: Option<Arc<dyn Vault>>, ring: &Keyring) -> Self {
         let (first, second) =
-            (Place { vault, flag: "--archive" }, copy.map(|vault| Place { vault, flag: "--archive-copy" }));
+            (Location { vault, flag: "--archive" }, copy.map(|vault| Location { vault, flag: "--archive-copy" }));
         let cached_max = Settings::default().cached_segments;
         Self { first, second, ring: ring.for_archive(), cache: Mutex::default(), cached_max }
     }
@@ -114,7 +114,7 @@ impl Objects {
         Self { cached_max, ..self }
     }
 
-    fn all(&self) -> impl Iterator<Item = &Place> {
+    fn all(&self) -> impl Iterator<Item = &Location> {
         std::iter::once(&self.first).chain(&self.second)
     }
 
@@ -128,7 +128,7 @@ impl Objects {
     }
 
     /// Runs `step` in both locations. Fails unless there are two and it succeeds in both.
-    fn in_both(&self, step: impl Fn(&Place) -> Result<()>) -> Result<()> {
+    fn in_both(&self, step: impl Fn(&Location) -> Result<()>) -> Result<()> {
         self.need_two_places()?;
         if injected("archive-one-place-suffices") && self.all().filter(|place| step(place).is_ok()).count() > 0 {
             return Ok(());
@@ -140,8 +140,8 @@ impl Objects {
     pub(super) fn write(&self, group: GroupId, year: u16, rows: &SegmentRows) -> Result<Option<Segment>> {
         let ends = rows.0.keys().next().cloned().zip(rows.0.keys().next_back().cloned());
         let Some((first, last)) = ends else { return Ok(None) };
-        let sealed = self.ring.seal_alike(Scope::Backup, &codec::encode(rows).map_err(failed)?).map_err(failed)?;
-        let object = codec::encode(&sealed).map_err(failed)?;
+        let encrypted = self.ring.seal_alike(Scope::Backup, &codec::encode(rows).map_err(failed)?).map_err(failed)?;
+        let object = codec::encode(&encrypted).map_err(failed)?;
         let segment = Segment { year, first, last, digest: Sha256::digest(&object).into(), bytes: object.len() as u64 };
         if self.open(&object)? != *rows {
             return Err(failed(format!("{} does not read back as it was written", name_of(group, &segment))));
@@ -151,8 +151,8 @@ impl Objects {
     }
 
     fn open(&self, object: &[u8]) -> Result<SegmentRows> {
-        let sealed: Sealed = codec::decode(object).map_err(failed)?;
-        codec::decode(&self.ring.open(Scope::Backup, &sealed).map_err(failed)?).map_err(failed)
+        let encrypted: Sealed = codec::decode(object).map_err(failed)?;
+        codec::decode(&self.ring.open(Scope::Backup, &encrypted).map_err(failed)?).map_err(failed)
     }
 
     /// Reads a segment from the first location that has it.

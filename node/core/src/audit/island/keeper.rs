@@ -46,14 +46,14 @@ impl Island {
     pub(super) async fn spool(&self, events: Vec<EventDraft>) -> Result<Vec<Receipt>, Closed> {
         let mut is_open = self.0.is_open.lock().await;
         let opening = if *is_open { None } else { self.own_event(EventKind::IslandOpen, None) };
-        let own = usize::from(opening.is_some());
-        let places = self.0.spools.append(opening.into_iter().chain(events).collect()).await?;
+        let opening_events = usize::from(opening.is_some());
+        let positions = self.0.spools.append(opening.into_iter().chain(events).collect()).await?;
         if !std::mem::replace(&mut *is_open, true) {
             tracing::warn!(event = "island", "the island is open: primary queries are answered from this node's copy");
         }
-        self.0.dependencies.metrics.events.inc_by(places.len() as u64);
+        self.0.dependencies.metrics.events.inc_by(positions.len() as u64);
         self.0.spooled.notify_one();
-        Ok(places.into_iter().skip(own).map(|place| Receipt(place.head)).collect())
+        Ok(positions.into_iter().skip(opening_events).map(|position| Receipt(position.head)).collect())
     }
 
     /// Records that an open island has closed. The closing event keeps its time in the spools, so setting the clock

@@ -179,14 +179,14 @@ impl Island {
     pub fn mode_if_offline(&self, port: &PortId) -> Mode {
         let directory = self.0.dependencies.groups.get(GroupId::Directory);
         // A read error is dropped here, because the group reports it itself.
-        let given = directory.and_then(|directory| directory.read(|state| state.authorisation(port))).ok().flatten();
+        let permission = directory.and_then(|directory| directory.read(|state| state.authorisation(port))).ok().flatten();
         // Rescreening can trace missed changes only from the feature level of islands. An added group has that level
         // before it has any record, even if this replica does not show it yet.
         let can_be_rescreened = |group: &Group| {
             group.read(|state| state.level()).is_ok_and(|level| level.has(Feature::Islands)) || self.was_added(group)
         };
-        let given = given.filter(|_| self.copied().all(can_be_rescreened));
-        self.mode_until(given.map(|given| given.until).unwrap_or_default())
+        let permission = permission.filter(|_| self.copied().all(can_be_rescreened));
+        self.mode_until(permission.map(|permission| permission.until).unwrap_or_default())
     }
 
     /// The reason, if any, why the island is closed for all ports.
@@ -219,8 +219,8 @@ impl Island {
     /// The later of cluster time and the wall clock. An offline node cannot tell a step of its wall clock from a
     /// suspension, so it assumes that the time has passed.
     fn latest_time(&self) -> UnixMillis {
-        let own = self.0.dependencies.groups.router().guard().reading();
-        own.time.max(own.wall)
+        let clocks = self.0.dependencies.groups.router().guard().reading();
+        clocks.time.max(clocks.wall)
     }
 
     /// The groups that an answer reads.
@@ -295,10 +295,10 @@ impl Island {
 
     /// Makes an event durable in both spools. The receipt is its position in the chain.
     pub async fn record(&self, draft: EventDraft) -> Result<Receipt, AuditError> {
-        let (waiting, most) = self.spooled();
+        let (waiting, limit) = self.spooled();
         // Repeated refusals must not fill the spools that the lanes need.
         let is_refusal = matches!(draft.header.verdict(), Some(Verdict::Refused | Verdict::Failed));
-        if waiting >= if is_refusal { most / 2 } else { most } {
+        if waiting >= if is_refusal { limit / 2 } else { limit } {
             return Err(AuditError::Closed(Closed::SpoolsFull));
         }
         let (done, receipt) = oneshot::channel();

@@ -137,26 +137,26 @@ impl Spools {
         let Some(base) = head.as_ref().map(|head| head.base).or(entries.first().map(|entry| entry.before)) else {
             return Ok(None);
         };
-        let (then, marks) = head.map(|head| (head.newest, head.marks)).unwrap_or_default();
-        Ok(Some((Spool { base, entries }, newest.max(then), marks)))
+        let (head_newest, marks) = head.map(|head| (head.newest, head.marks)).unwrap_or_default();
+        Ok(Some((Spool { base, entries }, newest.max(head_newest), marks)))
     }
 
     /// Reads the devices and completes the shorter spool from the longer. Two new spools start at `tip`, the end of the
     /// chain according to the audit group, and stay closed without it.
     pub async fn load(&self, tip: Option<Place>) {
         let mut usable = self.usable.lock().await;
-        let mut held = Vec::new();
+        let mut contents = Vec::new();
         usable.clear();
         for device in &self.devices {
             match self.read(&**device) {
                 Ok(read) => {
-                    held.push(read);
+                    contents.push(read);
                     usable.push(device.clone());
                 }
                 Err(error) => tracing::error!(%error, "a spool cannot be used"),
             }
         }
-        let Some(base) = held.iter().flatten().map(|(spool, ..)| spool.base).max().or(tip) else {
+        let Some(base) = contents.iter().flatten().map(|(spool, ..)| spool.base).max().or(tip) else {
             self.standing().closed = Some(if usable.len() == 1 { Closed::OneSpool } else { Closed::NoSpool });
             return;
         };
@@ -164,11 +164,11 @@ impl Spools {
         // uploaded.
         let base = base.max(self.standing().base);
         self.decisions().forget(base.sequence);
-        let newest = held.iter().flatten().map(|(_, newest, _)| *newest).max().unwrap_or_default();
-        let marks = held.iter().flatten().map(|(.., marks)| marks).max_by_key(|marks| marks.last().map(|mark| mark.at));
+        let newest = contents.iter().flatten().map(|(_, newest, _)| *newest).max().unwrap_or_default();
+        let marks = contents.iter().flatten().map(|(.., marks)| marks).max_by_key(|marks| marks.last().map(|mark| mark.at));
         let marks = marks.cloned().unwrap_or_default();
         let mut spools: Vec<Spool> =
-            held.into_iter().map(|it| it.map_or(Spool::at(base), |(spool, ..)| spool)).collect();
+            contents.into_iter().map(|it| it.map_or(Spool::at(base), |(spool, ..)| spool)).collect();
         let tail = spools.iter().map(Spool::tail).max().unwrap_or(base).max(base);
         let mut standing = Standing { closed: None, base, tail, newest, marks };
         let repair = async {

@@ -75,12 +75,12 @@ impl Recoverer {
         &self,
         group: GroupId,
         holdings: Holdings,
-        mut asked: BTreeSet<GroupId>,
+        mut queried: BTreeSet<GroupId>,
     ) -> Result<Surroundings> {
         let (slots, directory) = (owned(&holdings, group), self.directory()?);
         let (mut cursors, mut sent) = (BTreeMap::<Lane, u64>::new(), BTreeMap::<Lane, Sent>::new());
-        asked.insert(GroupId::Directory);
-        for id in &asked {
+        queried.insert(GroupId::Directory);
+        for id in &queried {
             let other = self.groups.get(*id)?;
             other.linearize(DEADLINE).await?;
             let mut next = Some(None);
@@ -108,6 +108,6 @@ impl Recoverer {
             Ok((state.level()?, floors, recoveries(state.0)?))
         })?;
         let recovered = recovered.into_iter().map(|it| (it.plan.group, it.first)).collect();
-        Ok(Surroundings { level, holdings, floors, recovered, asked, cursors, sent })
+        Ok(Surroundings { level, holdings, floors, recovered, asked: queried, cursors, sent })
     }
 }

@@ -164,9 +164,9 @@ impl Recoverer {
     /// Chooses the node that reads the backups: a core node that serves the group from a mirror, so that its replica
     /// store is free to load a backup into.
     fn reader(&self, wish: &Wish, survey: &Survey) -> Result<NodeId> {
-        let able = survey.0.iter().filter(|(_, it)| !it.is_port && it.applied.is_some() && it.last_in_log.is_none());
-        let (able, me) = (BTreeSet::from_iter(able.map(|(node, _)| *node)), self.groups.router().me());
-        let chosen = wish.reader.or(able.get(&me).or(able.first()).copied()).filter(|node| able.contains(node));
+        let eligible = survey.0.iter().filter(|(_, it)| !it.is_port && it.applied.is_some() && it.last_in_log.is_none());
+        let (eligible, me) = (BTreeSet::from_iter(eligible.map(|(node, _)| *node)), self.groups.router().me());
+        let chosen = wish.reader.or(eligible.get(&me).or(eligible.first()).copied()).filter(|node| eligible.contains(node));
         chosen.ok_or_else(|| unfit(format!("backups must be read by a core node that has a mirror of {}", wish.group)))
     }
 
@@ -184,11 +184,11 @@ impl Recoverer {
         }
         let newest: Moved = self.ask(group, watch.node, Request::Slots).await?;
         // The slot state in a backup or an unapplied log is known only once it is applied, and is checked then.
-        let own: Moved = match source.backup.is_none() && source.committed == source.last.index {
+        let source_moves: Moved = match source.backup.is_none() && source.committed == source.last.index {
             true => self.ask(group, source.node, Request::Slots).await?,
             false => newest.clone(),
         };
-        refuse_moved(&self.holdings_with(group.id(), own)?, group.id(), source.last.index, &newest)
+        refuse_moved(&self.holdings_with(group.id(), source_moves)?, group.id(), source.last.index, &newest)
     }
 
     /// Slot ownership, with one group's state replaced by `moved`.
@@ -205,9 +205,9 @@ impl Recoverer {
             calls.push(self.ask::<Option<u64>>(group, *node, Request::LedgerLength));
         }
         let lengths = join_all(calls).await;
-        let own = cores.into_iter().zip(lengths);
-        let own = own.filter_map(|(node, entries)| Some(Ledger { entries: entries.ok()??, node, place: None }));
-        found.into_iter().chain(own).max_by_key(|ledger| ledger.entries)
+        let in_own_backups = cores.into_iter().zip(lengths);
+        let in_own_backups = in_own_backups.filter_map(|(node, entries)| Some(Ledger { entries: entries.ok()??, node, place: None }));
+        found.into_iter().chain(in_own_backups).max_by_key(|ledger| ledger.entries)
     }
 
     /// The nodes that will hold the group: as many voters as the placement wants, or all nodes if there are fewer.

@@ -63,8 +63,8 @@ impl Recoverer {
             self.load(group, &plan.source, reseed).await?;
             done.has_source = true;
         }
-        let own = reseed.applied().filter(|own| *own >= plan.source.last);
-        let own = own.ok_or_else(|| unfit("the source ends before the entry that the plan names; make a new plan"))?;
+        let source_end = reseed.applied().filter(|source_end| *source_end >= plan.source.last);
+        let source_end = source_end.ok_or_else(|| unfit("the source ends before the entry that the plan names; make a new plan"))?;
         // Wait for the leases to expire before reading the other groups. Until then the old log can still accept their
         // messages, which they would then drop as delivered.
         if Instant::now() < done.fenced_at {
@@ -76,8 +76,8 @@ impl Recoverer {
 
         // Any copy that reaches the plan's position is enough, so no particular node is needed.
         let survey = self.survey(group).await?;
-        let ahead = survey.best_watch_set().filter(|(_, at)| *at > own || at.index > own.index);
-        if ahead.map_or(own, |(_, at)| at.max(own)) < plan.watch.last {
+        let ahead = survey.best_watch_set().filter(|(_, at)| *at > source_end || at.index > source_end.index);
+        if ahead.map_or(source_end, |(_, at)| at.max(source_end)) < plan.watch.last {
             let (node, index) = (plan.watch.node, plan.watch.last.index);
             return Err(unfit(format!("waiting for a node with the lookouts of entry {index}, such as node {node}")));
         }
@@ -87,7 +87,7 @@ impl Recoverer {
             None => moved.clone(),
         };
         let holdings = self.holdings_with(id, moved)?;
-        refuse_moved(&holdings, id, own.index, &newest)?;
+        refuse_moved(&holdings, id, source_end.index, &newest)?;
         let slots = owned(&holdings, id);
         if let Some((node, at)) = ahead.filter(|(_, at)| Some(*at) > done.carried && !injected("mirrors-not-carried")) {
             self.note(id, format!("copying the lookouts of entry {} from node {node}", at.index));
@@ -103,7 +103,7 @@ impl Recoverer {
         // copy.
         require_current(group, recovery)?;
         reseed.start(recovery.ordered, move |view| resume(view, id, first, &around)).await?;
-        self.note(id, format!("the group was rebuilt from entry {}, and starts again at {first}", own.index));
+        self.note(id, format!("the group was rebuilt from entry {}, and starts again at {first}", source_end.index));
         Ok(())
     }
 

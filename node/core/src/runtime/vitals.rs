@@ -78,9 +78,9 @@ impl Vitals {
         self.has_spare_descriptors(2)
     }
 
-    fn has_spare_descriptors(&self, part: u64) -> bool {
+    fn has_spare_descriptors(&self, divisor: u64) -> bool {
         let accepted = self.0.accepted.load(Ordering::Relaxed);
-        let counted = |Use { used, limit }| Use { used: used + accepted, limit: limit / part };
+        let counted = |Use { used, limit }| Use { used: used + accepted, limit: limit / divisor };
         let is_short = self.room().descriptors.is_some_and(|before| counted(before).is_short(false));
         match is_short {
             true => self.0.refused_connections.inc(),
@@ -101,11 +101,11 @@ impl Vitals {
                 let (ends, fault) = certificate.unwrap_or_default();
                 self.0.certificate.set((ends.0 / 1_000) as i64);
                 *self.0.certificate_fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
-                for (resource, of) in [("disk", room.disk), ("memory", room.memory), ("descriptors", room.descriptors)]
+                for (resource, usage) in [("disk", room.disk), ("memory", room.memory), ("descriptors", room.descriptors)]
                 {
-                    let Some(of) = of else { continue };
-                    self.0.used.with_label_values(&[resource]).set(of.used as i64);
-                    self.0.limit.with_label_values(&[resource]).set(i64::try_from(of.limit).unwrap_or(i64::MAX));
+                    let Some(usage) = usage else { continue };
+                    self.0.used.with_label_values(&[resource]).set(usage.used as i64);
+                    self.0.limit.with_label_values(&[resource]).set(i64::try_from(usage.limit).unwrap_or(i64::MAX));
                 }
                 tokio::time::sleep(CHECK_INTERVAL).await;
             }
@@ -137,9 +137,9 @@ impl Vitals {
                         tracing::error!(event = "ailment", %ailments, "this node is degraded and will lead only if no other node can")
                     }
                 }
-                let is_time =
+                let should_transfer =
                     !ailments.is_well() && failed.is_none_or(|failed: Instant| failed.elapsed() >= RETRY_PAUSE);
-                if join_all(groups.iter().filter(|_| is_time).map(Group::make_way)).await.iter().any(Result::is_err) {
+                if join_all(groups.iter().filter(|_| should_transfer).map(Group::make_way)).await.iter().any(Result::is_err) {
                     failed = Some(Instant::now());
                 }
                 groups.pause(CHECK_INTERVAL).await;

@@ -45,8 +45,8 @@ impl PastRecords {
         for result in results {
             let id = RecordId(result.id);
             let newest = state.record(DATASET, id)?.map(Hidden::new);
-            let seen = newest.is_some_and(|newest| screening.visibility.admit(newest).is_ok());
-            let Some(record) = state.version(DATASET, id, result.version)?.filter(|_| seen) else { continue };
+            let is_visible = newest.is_some_and(|newest| screening.visibility.admit(newest).is_ok());
+            let Some(record) = state.version(DATASET, id, result.version)?.filter(|_| is_visible) else { continue };
             records.insert(id, record);
             if result.overridden {
                 overrides.insert(id, in_force(state.overrides(DATASET, id)?, screening.at));
@@ -60,8 +60,8 @@ impl PastRecords {
 fn in_force(mut overrides: Vec<StoredOverride>, at: UnixMillis) -> Vec<StoredOverride> {
     overrides.retain_mut(|stored| {
         let OverrideHeader { recorded, ended, .. } = &mut stored.header;
-        let not_yet = ended.take().is_none_or(|ended| at <= ended.at.after(CLOCK_SKEW_MS));
-        not_yet && recorded.at <= at.after(CLOCK_SKEW_MS)
+        let has_not_ended = ended.take().is_none_or(|ended| at <= ended.at.after(CLOCK_SKEW_MS));
+        has_not_ended && recorded.at <= at.after(CLOCK_SKEW_MS)
     });
     overrides
 }
@@ -99,15 +99,15 @@ impl Replica {
         until: Instant,
     ) -> Result<RebuiltHits, ApiError> {
         share.read_watch(|state| {
-            let then = PastRecords::read(&state, screening, results)?;
+            let past = PastRecords::read(&state, screening, results)?;
             let named = results.iter().map(|result| Candidate { id: RecordId(result.id), most: Score::MAX });
             let found = vec![named.collect(); screening.searches.len()];
-            let hits = self.0.judge.hits(&then, screening, until, found, &[])?;
-            let labels = then.records.iter().map(|(id, record)| (*id, Labels::of(&record.header))).collect();
+            let hits = self.0.judge.hits(&past, screening, until, found, &[])?;
+            let labels = past.records.iter().map(|(id, record)| (*id, Labels::of(&record.header))).collect();
             // Drop hits on records that the reader sees only in minimal form: the reader may not see what was shown of
             // them.
-            let whole = |hits: Vec<Hit>| hits.into_iter().filter(|hit| !hit.minimal).collect();
-            Ok(hits.map(|hits| RebuiltHits { hits: whole(hits), labels }))
+            let without_minimal = |hits: Vec<Hit>| hits.into_iter().filter(|hit| !hit.minimal).collect();
+            Ok(hits.map(|hits| RebuiltHits { hits: without_minimal(hits), labels }))
         })?
     }
 }

@@ -34,8 +34,8 @@ impl Band {
         self.first.len() > self.limit
     }
 
-    fn admits(&self, own: Priority) -> bool {
-        let is_better = Some(&own) < self.first.peek() || self.best.get(&own.0).is_none_or(|best| own < *best);
+    fn admits(&self, rank: Priority) -> bool {
+        let is_better = Some(&rank) < self.first.peek() || self.best.get(&rank.0).is_none_or(|best| rank < *best);
         !self.overflows() || is_better && !planted(KnownBug::NotTheBest)
     }
 }
@@ -56,8 +56,8 @@ impl Bar {
             band.first.pop();
         }
         if hit.overridden.is_none() {
-            let own = (Cause::of(hit.action, hit.is_possible()), Reverse(rank_score(hit.score, &hit.evidence)), hit.id);
-            band.best.entry(own.0).and_modify(|best| *best = own.min(*best)).or_insert(own);
+            let rank = (Cause::of(hit.action, hit.is_possible()), Reverse(rank_score(hit.score, &hit.evidence)), hit.id);
+            band.best.entry(rank.0).and_modify(|best| *best = rank.min(*best)).or_insert(rank);
         }
     }
 
@@ -73,10 +73,10 @@ impl Bar {
         if lead.by_number || lead.may_hit && self.hits.admits(best_case(lead, false)) {
             return true;
         }
-        let own = best_case(lead, true);
-        let warns = own.0 == Cause::PossiblyArmed && !self.hits.best.contains_key(&Cause::ArmedAndDangerous);
-        let is_wanted = own.0 == Cause::PossiblyArmed || !self.only_warnings;
-        is_wanted && (warns || !self.hits.overflows()) && self.possible.as_ref().is_some_and(|band| band.admits(own))
+        let rank = best_case(lead, true);
+        let warns = rank.0 == Cause::PossiblyArmed && !self.hits.best.contains_key(&Cause::ArmedAndDangerous);
+        let is_wanted = rank.0 == Cause::PossiblyArmed || !self.only_warnings;
+        is_wanted && (warns || !self.hits.overflows()) && self.possible.as_ref().is_some_and(|band| band.admits(rank))
     }
 }
 

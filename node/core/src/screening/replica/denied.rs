@@ -30,7 +30,7 @@ pub(super) fn denied(
     until: Instant,
 ) -> storage::Result<Vec<DeniedRecord>> {
     let (mut denied, mut best, mut seen) = (Vec::new(), Best::new(DENIED_MAX), BTreeSet::new());
-    let waits = || Instant::now() < until;
+    let has_time_left = || Instant::now() < until;
     for (mut judging, leads) in Judging::all(screening, &sources[0].judge.tables).into_iter().zip(leads) {
         for (group, source) in sources.iter().enumerate() {
             let hidden = leads
@@ -41,14 +41,14 @@ pub(super) fn denied(
             let mut found: Vec<Candidate> = hidden.values().copied().map(Candidate::from).collect();
             match views
                 .get(group)
-                .map(|it| it.hidden_of_level_4(&judging.search.prepared, screening.visibility.sought(), &waits))
+                .map(|it| it.hidden_of_level_4(&judging.search.prepared, screening.visibility.sought(), &has_time_left))
             {
                 Some(Ok(of_level_4)) => found.extend(of_level_4),
                 None | Some(Err(IndexError::GivenUp)) => {}
                 Some(Err(error)) => tracing::error!(%error, "cannot search the level 4 index for the audit log"),
             }
             for candidate in source.candidates(judging.search, found)? {
-                if !best.may_take(candidate) || !waits() {
+                if !best.may_take(candidate) || !has_time_left() {
                     break;
                 }
                 if let Some(lead) = hidden.get(&candidate.id)

@@ -129,17 +129,17 @@ impl Grounds {
 pub(super) struct Judging<'a> {
     screening: &'a ScreeningQuery,
     pub search: &'a Search,
-    place: usize,
+    search_index: usize,
     pub scorer: Scorer<'a>,
 }
 
 impl<'a> Judging<'a> {
     /// One for each search.
     pub fn all(screening: &'a ScreeningQuery, tables: &'a Tables) -> Vec<Self> {
-        let new = |(place, search): (usize, &'a Search)| Self {
+        let new = |(search_index, search): (usize, &'a Search)| Self {
             screening,
             search,
-            place,
+            search_index,
             scorer: Scorer::new(&search.query, &search.prepared, tables),
         };
         screening.searches.iter().enumerate().map(new).collect()
@@ -202,7 +202,7 @@ impl Judge {
         row: Option<RowMatch<'_>>,
         queued: &[RecordId],
     ) -> Result<Option<Judged>, ApiError> {
-        let Judging { screening, search, place, scorer } = judging;
+        let Judging { screening, search, search_index, scorer } = judging;
         let header = &record.header;
         let source = header.source.as_ref();
         let list = source.map(|source| &source.list);
@@ -255,7 +255,7 @@ impl Judge {
             off_primary: !on_primary,
             wishes: lookout.wishes(),
         };
-        Ok(Some(Judged { hit, grounds: Grounds { search: *place, listed, name } }))
+        Ok(Some(Judged { hit, grounds: Grounds { search: *search_index, listed, name } }))
     }
 
     /// Decrypts and scores a record. Its names are prepared and aligned only if its index row cannot be used instead.
@@ -285,21 +285,21 @@ impl Judge {
     /// Decrypts a record, or takes it from the cache.
     pub fn open(&self, record: &StoredRecord) -> Result<Arc<Opened>, ApiError> {
         let (id, version) = (record.header.id, record.header.version);
-        let mut kept = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(opened) = kept.get(&id).filter(|opened| opened.version == version) {
+        let mut cache = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(opened) = cache.get(&id).filter(|opened| opened.version == version) {
             return Ok(opened.clone());
         }
-        drop(kept);
+        drop(cache);
         let lookout = self.records.open(record)?;
         let prepared = Arc::new(PreparedRecord::new(&lookout, &self.tables));
         let opened = Arc::new(Opened { version, lookout, prepared });
-        kept = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
-        if kept.len() >= OPENED_MAX {
+        cache = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        if cache.len() >= OPENED_MAX {
             // Ids are uniform, so dropping the next one in order is dropping a random one.
-            let next = kept.range(id..).next().or_else(|| kept.iter().next()).map(|(id, _)| *id);
-            next.map(|next| kept.remove(&next));
+            let next = cache.range(id..).next().or_else(|| cache.iter().next()).map(|(id, _)| *id);
+            next.map(|next| cache.remove(&next));
         }
-        kept.insert(id, opened.clone());
+        cache.insert(id, opened.clone());
         Ok(opened)
     }
 }

@@ -186,7 +186,7 @@ fn grants() -> impl Strategy<Value = Grants> {
 }
 
 #[derive(Debug, Clone)]
-struct Ask {
+struct TestQuery {
     name: Option<String>,
     born: Option<&'static str>,
     country: bool,
@@ -197,12 +197,12 @@ struct Ask {
     policies: bool,
 }
 
-fn ask() -> impl Strategy<Value = Ask> {
+fn test_query() -> impl Strategy<Value = TestQuery> {
     let number = prop_oneof![3 => number(), 1 => Just(Some(INNOCENT.to_string()))];
     let threshold = proptest::option::of(select(&[0, 30, 70, 90][..]));
     let name = proptest::option::weighted(0.85, name());
     (name, born(), any::<bool>(), number, threshold, 1usize..6, any::<bool>()).prop_map(
-        |(name, born, country, number, threshold, limit, policies)| Ask {
+        |(name, born, country, number, threshold, limit, policies)| TestQuery {
             name,
             born,
             country,
@@ -214,7 +214,7 @@ fn ask() -> impl Strategy<Value = Ask> {
     )
 }
 
-impl Ask {
+impl TestQuery {
     fn screening_query(&self, visibility: Visibility) -> ScreeningQuery {
         let country = self.country.then(|| code_of("RUS").expect("a country").to_string());
         let query = Query {
@@ -226,14 +226,14 @@ impl Ask {
             ..Query::default()
         };
         let threshold = self.threshold.map(|hundredths| Score::from_parts(hundredths * 10_000));
-        let own = Policy {
+        let list_policy = Policy {
             name: "own".into(),
             lists: [SourceList::new("list").expect("a code")].into(),
             purposes: BTreeSet::new(),
             threshold: Score::from_parts(500_000),
             weighing: Weighing { birth_date: false, ..Weighing::ALL },
         };
-        let policies = Policies { version: 1, policies: if self.policies { vec![own] } else { Vec::new() } };
+        let policies = Policies { version: 1, policies: if self.policies { vec![list_policy] } else { Vec::new() } };
         let rules = crate::screening::query::Rules {
             policies,
             purpose: Purpose::new("primary").expect("a code"),
@@ -352,11 +352,11 @@ fn innocent(judge: &Judge, n: u8) -> StoredOverride {
         reason: format!("the override of {n}"),
         expires: UnixMillis(NOW.0 + 1_000),
     };
-    let own = OverrideId([n; 16]);
+    let override_id = OverrideId([n; 16]);
     let opened = model::screening::overrides::approval::Opened { content: content.clone(), is_approved: true };
-    let draft = judge.records.override_draft(id(n), own, &opened).expect("seals");
+    let draft = judge.records.override_draft(id(n), override_id, &opened).expect("seals");
     let header = OverrideHeader {
-        id: own,
+        id: override_id,
         dataset: DATASET,
         lookout: id(n),
         made_for: 1,
@@ -441,52 +441,52 @@ fn as_on_primary(world: &World, grants: &Grants, hit: Hit) -> Hit {
     Hit { sentence: sentence(&hit.evidence), ..hit }
 }
 
-fn two_worlds(steps: Vec<Step>, asked: Vec<(Ask, Grants, Function)>) -> Result<(), TestCaseError> {
+fn two_worlds(steps: Vec<Step>, queries: Vec<(TestQuery, Grants, Function)>) -> Result<(), TestCaseError> {
     let judge = judge();
     let (world, index, queued) = run(&judge, steps);
     let everything = all(&world);
-    for (ask, grants, function) in asked {
+    for (test_query, grants, function) in queries {
         let grants = Arc::new(grants);
         let visibility = |function| Visibility::Gated { grants: grants.clone(), function, second: None };
         // The reference: every record scored, without an index.
-        let of_all = ask.hits(&judge, &world, &Visibility::Ungated, None, &everything);
-        let answer = ask.hits(&judge, &world, &Visibility::Ungated, Some(&index), &queued);
+        let of_all = test_query.hits(&judge, &world, &Visibility::Ungated, None, &everything);
+        let answer = test_query.hits(&judge, &world, &Visibility::Ungated, Some(&index), &queued);
         prop_assert_eq!(&answer, &of_all, "without authentication");
 
         let smaller = world.seen_by(&grants);
-        let expected = ask.hits(&judge, &smaller, &Visibility::Ungated, None, &all(&smaller));
+        let expected = test_query.hits(&judge, &smaller, &Visibility::Ungated, None, &all(&smaller));
         world.looked_at.borrow_mut().clear();
-        let answer = ask.hits(&judge, &world, &visibility(function), Some(&index), &queued);
+        let answer = test_query.hits(&judge, &world, &visibility(function), Some(&index), &queued);
         prop_assert_eq!(answer, expected, "{} of {:?}", function, grants);
         // Hidden records are not even read, unless they are unindexed or hold the number.
         let hidden = |id: &&RecordId| !smaller.records.contains_key(*id) && queued.binary_search(id).is_err();
         let looked_at = world.looked_at.borrow().clone();
-        prop_assert!(ask.number.is_some() || looked_at.iter().find(hidden).is_none());
+        prop_assert!(test_query.number.is_some() || looked_at.iter().find(hidden).is_none());
         // The best hidden matches are audited, each with its rule.
-        let everybody = Ask { limit: HITS_MAX, ..ask.clone() };
+        let everybody = TestQuery { limit: HITS_MAX, ..test_query.clone() };
         let everybody = everybody.hits(&judge, &world, &Visibility::Ungated, None, &everything);
         let rest = everybody.iter().filter_map(|hit| {
             let denial = why_hidden(&grants, &Labels::of(&world.records[&hit.id].header))?;
             Some(DeniedRecord::new(hit.id, hit.version, hit.score, denial))
         });
-        prop_assert_eq!(ask.denied(&judge, &world, &visibility(function), &index, &queued), Denied::of(rest.collect()));
+        prop_assert_eq!(test_query.denied(&judge, &world, &visibility(function), &index, &queued), Denied::of(rest.collect()));
 
         // A low threshold reveals no hidden lookout that the policy would not.
-        let floor = |hit: &Hit| Score::from_parts(if ask.policies && hit.source.is_some() { 500_000 } else { 700_000 });
+        let floor = |hit: &Hit| Score::from_parts(if test_query.policies && hit.source.is_some() { 500_000 } else { 700_000 });
         let is_guarded = |id: &RecordId| {
             !smaller.records.contains_key(id) && everybody.iter().any(|hit| hit.id == *id && hit.score < floor(hit))
         };
         let mut shown = world.clone();
         shown.records.retain(|id, _| !is_guarded(id));
-        let of_shown = ask.hits(&judge, &shown, &Visibility::Ungated, None, &all(&shown));
+        let of_shown = test_query.hits(&judge, &shown, &Visibility::Ungated, None, &all(&shown));
         let expected: Vec<Hit> = of_shown.into_iter().map(|hit| as_on_primary(&world, &grants, hit)).collect();
-        let answer = ask.hits(&judge, &world, &visibility(Function::PrimaryQuery), Some(&index), &queued);
+        let answer = test_query.hits(&judge, &world, &visibility(Function::PrimaryQuery), Some(&index), &queued);
         for hit in answer.iter().filter(|hit| hit.minimal) {
-            let told = hit.overridden.as_ref().is_some_and(|mark| mark.told.is_some());
+            let has_details = hit.overridden.as_ref().is_some_and(|mark| mark.told.is_some());
             let number_beside = |part: &model::screening::screen::Evidence| {
                 part.agreement == Score::default() && part.field == "document"
             };
-            prop_assert!(hit.reason.is_empty() && hit.source.is_none() && hit.source_ref.is_none() && !told);
+            prop_assert!(hit.reason.is_empty() && hit.source.is_none() && hit.source_ref.is_none() && !has_details);
             prop_assert!(!hit.evidence.iter().any(|part| part.field == "nationality" || number_beside(part)));
         }
         prop_assert_eq!(answer, expected, "on primary");
@@ -501,8 +501,8 @@ fn t04_hidden_records_do_not_affect_the_answer() {
     let mut runner = TestRunner::new(ProptestConfig::with_cases(cases));
     let steps = proptest::collection::vec(step(), 0..60);
     const FUNCTIONS: [Function; 3] = [Function::SubjectQuery, Function::BatchVetting, Function::MatchingCompare];
-    let asked = proptest::collection::vec((ask(), grants(), select(&FUNCTIONS[..])), 16);
-    let outcome = runner.run(&(steps, asked), |(steps, asked)| two_worlds(steps, asked));
+    let queries = proptest::collection::vec((test_query(), grants(), select(&FUNCTIONS[..])), 16);
+    let outcome = runner.run(&(steps, queries), |(steps, queries)| two_worlds(steps, queries));
     if let Err(error) = outcome {
         panic!("{error}");
     }
@@ -527,8 +527,8 @@ fn officer(who: &str, of: &str) -> Arc<Grants> {
     }))
 }
 
-fn zawahiri(number: bool) -> Ask {
-    Ask {
+fn zawahiri(number: bool) -> TestQuery {
+    TestQuery {
         name: (!number).then(|| "Aurelio Zawahiri".into()),
         born: None,
         country: false,
@@ -573,10 +573,10 @@ fn r18_level_4_is_not_read_for_other_users_but_shows_its_action_on_primary() {
     let judge = judge();
     let put = Step::Put(1, person("Aurelio Zawahiri"), of_level(AccessLevel::Four, &["U:jones"]));
     let (world, index, queued) = run(&judge, vec![put, Step::Index]);
-    let hits = |who: &str, function, ask: &Ask| {
+    let hits = |who: &str, function, test_query: &TestQuery| {
         world.looked_at.borrow_mut().clear();
         let visibility = Visibility::Gated { grants: officer(who, "CBP"), function, second: None };
-        ask.hits(&judge, &world, &visibility, Some(&index), &queued)
+        test_query.hits(&judge, &world, &visibility, Some(&index), &queued)
     };
     assert_eq!(hits("jones", Function::SubjectQuery, &zawahiri(false)).len(), 1);
     assert_eq!(hits("smith", Function::SubjectQuery, &zawahiri(false)), []);
@@ -585,7 +585,7 @@ fn r18_level_4_is_not_read_for_other_users_but_shows_its_action_on_primary() {
     assert_eq!((hit.minimal, hit.action, hit.name.as_str()), (true, Action::Refer, "Aurelio Zawahiri"));
     assert_eq!((hit.reason.as_str(), hit.source, hit.overridden), ("", None, None));
     assert_eq!(hit.sentence, "Same name.");
-    let shown = Ask { number: Some(INNOCENT.into()), threshold: Some(10), ..zawahiri(false) };
+    let shown = TestQuery { number: Some(INNOCENT.into()), threshold: Some(10), ..zawahiri(false) };
     let [hit] = hits("smith", Function::PrimaryQuery, &shown).try_into().expect("one");
     let mark = hit.overridden.expect("the override applies");
     assert_eq!((mark.id, mark.told), (OverrideId([1; 16]), None));
@@ -595,8 +595,8 @@ fn r18_level_4_is_not_read_for_other_users_but_shows_its_action_on_primary() {
         "no evidence about numbers"
     );
     let [hit] = hits("jones", Function::PrimaryQuery, &shown).try_into().expect("one");
-    let told = hit.overridden.and_then(|mark| mark.told).expect("told");
-    assert_eq!((told.reason.as_str(), hit.reason.as_str()), ("the override of 1", "the reason of 1"));
+    let details = hit.overridden.and_then(|mark| mark.told).expect("the override's details are shown");
+    assert_eq!((details.reason.as_str(), hit.reason.as_str()), ("the override of 1", "the reason of 1"));
 }
 
 /// A lane shows lookouts on primary, even with an overdue approval. A subject query also finds those off primary, and
@@ -614,9 +614,9 @@ fn f50_only_subject_queries_find_lookouts_off_primary_and_overdue_ones_are_marke
         (Stage::Expired, None, vec![], vec![(false, true)]),
         (Stage::Draft, None, vec![], vec![(false, true)]),
     ] {
-        let place = world.records.get_mut(&id(1)).and_then(|record| record.header.life.primary.as_mut());
-        let place = place.expect("a lookout");
-        (place.stage, place.until) = (stage, until);
+        let primary_state = world.records.get_mut(&id(1)).and_then(|record| record.header.life.primary.as_mut());
+        let primary_state = primary_state.expect("a lookout");
+        (primary_state.stage, primary_state.until) = (stage, until);
         let hits = |function| {
             let visibility = Visibility::Gated { grants: officer("smith", "CBP"), function, second: None };
             let hits = zawahiri(false).hits(&judge, &world, &visibility, Some(&index), &queued);
@@ -634,16 +634,16 @@ fn t06_a_hidden_record_never_reaches_the_decryption_cache() {
     let judge = judge();
     let record = stored(&judge, 1, &person("Aurelio Zawahiri"), &of_level(AccessLevel::Three, &[]));
     let world = World { records: BTreeMap::from([(id(1), record)]), ..World::default() };
-    let input = |of: &str| {
+    let query_as = |of: &str| {
         let visibility =
             Visibility::Gated { grants: officer("smith", of), function: Function::SubjectQuery, second: None };
         let hits =
             [false, true].map(|number| zawahiri(number).hits(&judge, &world, &visibility, None, &all(&world)).len());
         (hits, judge.opened.lock().expect("whole").len())
     };
-    assert_eq!(input("IRS"), ([0, 0], 0));
-    assert_eq!(input("CBP"), ([1, 1], 1));
-    assert_eq!(input("IRS"), ([0, 0], 1));
+    assert_eq!(query_as("IRS"), ([0, 0], 0));
+    assert_eq!(query_as("CBP"), ([1, 1], 1));
+    assert_eq!(query_as("IRS"), ([0, 0], 1));
 }
 
 #[test]

@@ -60,17 +60,17 @@ impl Replica {
     pub async fn keep_indexed(self, mut gate: Option<watch::Receiver<bool>>, stopping: CancellationToken) {
         let mut progress = self.0.group.machine().progress();
         // When the next commit is due, and the number of uncommitted records.
-        let (mut due, mut taken) = (None, 0);
+        let (mut due, mut uncommitted) = (None, 0);
         while !stopping.is_cancelled() {
             if let Some(gate) = &mut gate {
                 stopping.run_until_cancelled(async { gate.wait_for(|is_open| *is_open).await.is_ok() }).await;
             }
             let (this, stop) = (self.clone(), stopping.clone());
             let is_due = due.is_some_and(|due| due <= Instant::now());
-            let room = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(taken) };
+            let commit_threshold = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(uncommitted) };
             let Some(shared) = stopping.run_until_cancelled(Box::pin(self.steps_of_leader())).await else { return };
             let has_shared = !shared.is_empty();
-            let done = self.0.work.run(move || this.index_some(room, &shared, &stop)).await;
+            let done = self.0.work.run(move || this.index_some(commit_threshold, &shared, &stop)).await;
             // The leader's steps may not cover all the entries that woke this task, so make it run again.
             if has_shared && self.behind() > 0 {
                 progress.mark_changed();
@@ -84,20 +84,20 @@ impl Replica {
                 Ok(Done::Nothing) => Ok(false),
                 Ok(Done::Taken { records, more }) => {
                     due.get_or_insert_with(|| Instant::now() + COMMIT_AFTER);
-                    taken += records;
+                    uncommitted += records;
                     Ok(more)
                 }
                 Ok(Done::Switching { more }) => {
-                    (due, taken) = (None, 0);
+                    (due, uncommitted) = (None, 0);
                     Ok(more)
                 }
                 // Do not trim the feed: queries still use an older (pinned) view of the index, which needs it.
                 Ok(Done::Committed { more, .. }) if self.is_pinned() => {
-                    (due, taken) = (None, 0);
+                    (due, uncommitted) = (None, 0);
                     Ok(more)
                 }
                 Ok(Done::Committed { installs, upto, more }) => {
-                    (due, taken) = (None, 0);
+                    (due, uncommitted) = (None, 0);
                     self.0.group.trim_feed(installs, upto).await.map(|()| more).map_err(ApiError::from)
                 }
                 Err(error) => Err(error),
@@ -126,10 +126,10 @@ impl Replica {
         }
     }
 
-    /// Runs one step, and commits unless fewer than `room` records changed. Afterwards the index holds every record
+    /// Runs one step, and commits unless fewer than `commit_threshold` records changed. Afterwards the index holds every record
     /// exactly as of the log index that it covers, so a state that replays the log after a crash either finds an index
     /// that matches an earlier position of its own, or catches up with the index first.
-    fn index_some(&self, room: usize, shared: &[IndexStep], stopping: &CancellationToken) -> Result<Done, ApiError> {
+    fn index_some(&self, commit_threshold: usize, shared: &[IndexStep], stopping: &CancellationToken) -> Result<Done, ApiError> {
         let group = &self.0.group;
         if group.machine().has_stale_index() {
             self.unpin();
@@ -165,7 +165,7 @@ impl Replica {
         let purge = if due.more || due.applied < covered { purged } else { due.purge };
         self.0.sharing.expire(due.purge != purged);
         let (records, more) = (due.records.len() + changes.len(), due.more);
-        let commits = records >= room || purge != purged;
+        let commits = records >= commit_threshold || purge != purged;
         if records == 0 && !commits {
             // This trims nothing: the feed is trimmed only up to what the index has made durable.
             self.0.index.unchanged_to(due.applied);

@@ -78,7 +78,7 @@ impl LastSearch {
 /// One pass over some groups.
 struct Pass<'a> {
     groups: &'a [(Replica, Share)],
-    questions: &'a [ScreeningQuery],
+    queries: &'a [ScreeningQuery],
     until: Instant,
     /// Each group's index view, taken before its state. Empty if numbers are looked up in the state and there are no
     /// names.
@@ -88,10 +88,10 @@ struct Pass<'a> {
 }
 
 /// Whether [`ask_together`] is likely to take a few milliseconds at most. A search for hidden matches never counts as
-/// short: a time limit must not cut it, and its duration must not decide anything.
-pub fn is_short(groups: &[(Replica, Share)], questions: &[ScreeningQuery]) -> bool {
-    let readings = || questions.iter().flat_map(|it| &it.searches);
-    questions.iter().all(|it| !it.audits_denied)
+/// short: a time limit must not truncate it, and its duration must not decide anything.
+pub fn is_short(groups: &[(Replica, Share)], queries: &[ScreeningQuery]) -> bool {
+    let readings = || queries.iter().flat_map(|it| &it.searches);
+    queries.iter().all(|it| !it.audits_denied)
         && readings().count() <= SHORT_READINGS_MAX
         && readings().filter(|it| it.query.name.is_some()).count() <= SHORT_NAMES_MAX
         && groups.iter().map(|(replica, _)| replica.lookouts()).sum::<u64>() <= SHORT_LOOKOUTS_MAX
@@ -99,24 +99,24 @@ pub fn is_short(groups: &[(Replica, Share)], questions: &[ScreeningQuery]) -> bo
 
 /// Searches the groups whose index is up to date. After a failure it returns no group; [`Replica::ask`] then finds the
 /// one at fault.
-pub fn ask_together(groups: &[(Replica, Share)], questions: &[ScreeningQuery], until: Instant) -> GroupHits {
+pub fn ask_together(groups: &[(Replica, Share)], queries: &[ScreeningQuery], until: Instant) -> GroupHits {
     // Reserve half of the time for that fallback, so that one slow group does not lose the hits of all.
     let until = until - until.saturating_duration_since(Instant::now()) / 2;
     // Plates use the search index too. Finding one in the stored state takes over a hundred lookups, because old
     // records may have number and jurisdiction reversed.
     let by_index =
-        questions.iter().flat_map(|it| &it.searches).any(|it| it.query.name.is_some() || it.query.plate.is_some());
+        queries.iter().flat_map(|it| &it.searches).any(|it| it.query.name.is_some() || it.query.plate.is_some());
     let views = groups.iter().filter(|_| by_index).map(|(replica, _)| replica.views()).collect();
-    Pass { groups, questions, until, views, feed_max: JOINT_FEED_MAX }.together().unwrap_or_default()
+    Pass { groups, queries, until, views, feed_max: JOINT_FEED_MAX }.together().unwrap_or_default()
 }
 
 impl Replica {
     /// Searches this replica alone, however far its index lags. Numbers are found even while the index is rebuilt.
-    pub fn ask(&self, share: &Share, questions: &[ScreeningQuery], until: Instant) -> Result<GroupHits, ApiError> {
+    pub fn ask(&self, share: &Share, queries: &[ScreeningQuery], until: Instant) -> Result<GroupHits, ApiError> {
         let groups = &[(self.clone(), share.clone())];
         for _ in 0..VIEW_ATTEMPTS {
-            let views = Vec::from_iter(questions.iter().any(ScreeningQuery::has_name).then(|| self.views()));
-            let pass = Pass { groups, questions, until, views, feed_max: usize::MAX };
+            let views = Vec::from_iter(queries.iter().any(ScreeningQuery::has_name).then(|| self.views()));
+            let pass = Pass { groups, queries, until, views, feed_max: usize::MAX };
             let found = share.read_watch(|state| Failure::split(pass.run(&[0], &[state], Vec::new())))??;
             if !found.positions.is_empty() {
                 return Ok(found);
@@ -131,11 +131,11 @@ impl Pass<'_> {
     /// position is empty, so the state is not opened. The first group's state is always opened, because `Selection`
     /// needs at least one source.
     fn together(&self) -> Option<GroupHits> {
-        let may_skip = self.questions.len() <= AHEAD_QUERIES_MAX && self.questions.iter().all(|it| !it.audits_denied);
+        let may_skip = self.queries.len() <= AHEAD_QUERIES_MAX && self.queries.iter().all(|it| !it.audits_denied);
         let skip = |group: usize| if may_skip && group > 0 { self.indexed_position(group) } else { None };
         let (mut skipped, mut ahead) = (Vec::from_iter((0..self.groups.len()).map(skip)), Vec::new());
         if skipped.iter().any(Option::is_some) {
-            for screening in self.questions {
+            for screening in self.queries {
                 ahead.push(find_leads(screening, &self.views, self.until).ok()?);
             }
         }
@@ -221,8 +221,8 @@ impl Pass<'_> {
             queued,
             is_indexed,
         });
-        let (sources, mut left_out): (Vec<_>, _) = (sources.collect(), Vec::new());
-        for screening in self.questions {
+        let (sources, mut to_audit): (Vec<_>, _) = (sources.collect(), Vec::new());
+        for screening in self.queries {
             let find = |views| {
                 find_leads(screening, views, self.until).map_err(|error| match error {
                     IndexError::GivenUp => first.0.judge.too_slow(),
@@ -242,10 +242,10 @@ impl Pass<'_> {
                 first.0.metrics.searched(effort);
             }
             found.hits.push(hits);
-            left_out.extend(screening.audits_denied.then_some((screening, leads)));
+            to_audit.extend(screening.audits_denied.then_some((screening, leads)));
         }
-        found.answered = (!left_out.is_empty()).then(Instant::now);
-        for (screening, leads) in left_out {
+        found.answered = (!to_audit.is_empty()).then(Instant::now);
+        for (screening, leads) in to_audit {
             let until = self.until.min(Instant::now() + SEARCH_MAX);
             found.denied.extend(denied(screening, &sources, &views, &leads, until)?);
         }

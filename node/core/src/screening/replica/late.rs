@@ -35,12 +35,12 @@ impl Replica {
         &self,
         routing: &Routing,
         share: &Share,
-        questions: &[ScreeningQuery],
+        queries: &[ScreeningQuery],
         copied: u64,
         until: Instant,
     ) -> Result<(Vec<Vec<HistoricalHit>>, u64), ApiError> {
         self.require_trusted()?;
-        let GroupHits { positions, hits, .. } = self.ask(share, questions, until)?;
+        let GroupHits { positions, hits, .. } = self.ask(share, queries, until)?;
         self.require_trusted()?;
         let applied = positions.first().map_or(0, |(_, applied)| *applied);
         let mut changes = share.read_watch(|state| state.lookout_changes(copied, applied))?;
@@ -52,10 +52,10 @@ impl Replica {
             hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
         // If a lookout has moved, the last version that this group wrote is either not among its hits or has been
         // replaced elsewhere.
-        for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
+        for (id, versions) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
             let here = share.read_watch(|state| state.record(DATASET, *id))?.map(|record| record.header.version);
-            if here != made.last().map(|(_, version)| *version) {
-                made.push((applied, Change::GONE));
+            if here != versions.last().map(|(_, version)| *version) {
+                versions.push((applied, Change::GONE));
             }
         }
         // `Judge::hits` takes only one version of each record per call, so work in rounds, oldest replaced version
@@ -64,19 +64,19 @@ impl Replica {
         for round in 1..rounds {
             let replaced = changes.iter().filter_map(|(id, all)| Some((*id, (all.get(round - 1)?, all.get(round)?.0))));
             for part in replaced.collect::<Vec<_>>().chunks(AT_A_TIME) {
-                let lasted: BTreeMap<RecordId, _> = part.iter().copied().collect();
+                let lifetimes: BTreeMap<RecordId, _> = part.iter().copied().collect();
                 let mut records = BTreeMap::new();
-                for (id, ((_, version), _)) in &lasted {
+                for (id, ((_, version), _)) in &lifetimes {
                     let record =
                         routing.holder(id.slot())?.read_watch(|state| state.version(DATASET, *id, *version))?;
                     records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (*id, it)));
                 }
                 let ids: Vec<RecordId> = records.keys().copied().collect();
-                let then = PastRecords::of(records);
-                for (screening, matches) in questions.iter().zip(&mut matches) {
-                    let hits = self.0.judge.hits(&then, screening, until, Vec::new(), &ids)??;
+                let past = PastRecords::of(records);
+                for (screening, matches) in queries.iter().zip(&mut matches) {
+                    let hits = self.0.judge.hits(&past, screening, until, Vec::new(), &ids)??;
                     matches.extend(hits.into_iter().filter_map(|hit| {
-                        let ((from, _), until) = lasted.get(&hit.id)?;
+                        let ((from, _), until) = lifetimes.get(&hit.id)?;
                         Some(HistoricalHit { hit, from: *from, until: Some(*until) })
                     }));
                 }
@@ -90,11 +90,11 @@ impl Replica {
     pub fn hits_among(
         &self,
         routing: &Routing,
-        questions: &[ScreeningQuery],
+        queries: &[ScreeningQuery],
         changes: &[LookoutChange],
         until: Instant,
     ) -> Result<Vec<Vec<HistoricalHit>>, ApiError> {
-        let mut matches: Vec<Vec<HistoricalHit>> = Vec::from_iter(questions.iter().map(|_| Vec::new()));
+        let mut matches: Vec<Vec<HistoricalHit>> = Vec::from_iter(queries.iter().map(|_| Vec::new()));
         let mut changes = changes.iter().peekable();
         while changes.peek().is_some() {
             // `Judge::hits` takes only one version of each record per call, so a repeated id starts a new batch.
@@ -107,11 +107,11 @@ impl Replica {
                 made_at.insert(id, index);
             }
             let ids: Vec<RecordId> = records.keys().copied().collect();
-            let then = PastRecords::of(records);
-            for (screening, matches) in questions.iter().zip(&mut matches) {
-                let hits = self.0.judge.hits(&then, screening, until, Vec::new(), &ids)??;
-                let lasted = |hit: Hit| Some(HistoricalHit { from: *made_at.get(&hit.id)?, hit, until: None });
-                matches.extend(hits.into_iter().filter_map(lasted));
+            let past = PastRecords::of(records);
+            for (screening, matches) in queries.iter().zip(&mut matches) {
+                let hits = self.0.judge.hits(&past, screening, until, Vec::new(), &ids)??;
+                let with_lifetime = |hit: Hit| Some(HistoricalHit { from: *made_at.get(&hit.id)?, hit, until: None });
+                matches.extend(hits.into_iter().filter_map(with_lifetime));
             }
         }
         Ok(matches)

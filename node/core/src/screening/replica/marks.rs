@@ -44,8 +44,8 @@ impl Judge {
                 Seen::Primary(record) => record.minimal(|record| self.open(record)),
                 Seen::Nothing => continue,
             };
-            let told = !hit.minimal;
-            match marked.and_then(|opened| self.mark_of(&opened.lookout, in_force_overrides, screening, query, told)) {
+            let shows_details = !hit.minimal;
+            match marked.and_then(|opened| self.mark_of(&opened.lookout, in_force_overrides, screening, query, shows_details)) {
                 Ok(mark) => hit.overridden = mark,
                 Err(error) => return Ok(Err(error)),
             }
@@ -61,7 +61,7 @@ impl Judge {
         in_force_overrides: Vec<StoredOverride>,
         screening: &ScreeningQuery,
         query: &Query,
-        told: bool,
+        shows_details: bool,
     ) -> Result<Option<Mark>, ApiError> {
         for stored in in_force_overrides {
             let opened = self.records.open_override(&stored)?;
@@ -69,7 +69,7 @@ impl Judge {
             if applies || planted(KnownBug::OverrideOfAnybody) {
                 let OverrideHeader { id, recorded, agency, .. } = stored.header;
                 let Override { reason, expires, .. } = opened.content;
-                let told = told.then_some(MarkTold { reason, recorded_by: recorded.by, agency });
+                let told = shows_details.then_some(MarkTold { reason, recorded_by: recorded.by, agency });
                 return Ok(Some(Mark { id, expires, told }));
             }
         }

@@ -78,14 +78,14 @@ impl<'a> Selection<'a> {
     pub fn add_stored(&mut self, found: &[Vec<Candidate>]) -> Result<(), Failure> {
         for (group, source) in self.sources.iter().enumerate() {
             let mut searches = BTreeMap::<RecordId, Vec<usize>>::new();
-            for (place, search) in self.screening.searches.iter().enumerate() {
-                for candidate in source.candidates(search, found.get(place).cloned().unwrap_or_default())? {
-                    searches.entry(candidate.id).or_default().push(place);
+            for (search_index, search) in self.screening.searches.iter().enumerate() {
+                for candidate in source.candidates(search, found.get(search_index).cloned().unwrap_or_default())? {
+                    searches.entry(candidate.id).or_default().push(search_index);
                 }
             }
             let before = self.effort.fetched;
-            for (id, places) in searches {
-                self.judge(group, id, places.into_iter().map(|place| (place, None)))?;
+            for (id, search_indexes) in searches {
+                self.judge(group, id, search_indexes.into_iter().map(|search_index| (search_index, None)))?;
             }
             self.effort.scored += self.effort.fetched - before;
         }
@@ -102,24 +102,24 @@ impl<'a> Selection<'a> {
         let all = leads
             .iter()
             .enumerate()
-            .flat_map(|(place, leads)| leads.shown.iter().enumerate().map(move |(at, lead)| (rank(lead), place, at)));
+            .flat_map(|(search_index, leads)| leads.shown.iter().enumerate().map(move |(at, lead)| (rank(lead), search_index, at)));
         let mut bounded: Vec<_> = all.collect();
         bounded.sort_unstable_by_key(|(rank, ..)| Reverse(*rank));
         let (mut scored, mut names) = (BinaryHeap::new(), Names::new());
         loop {
             let best_scored = scored.peek().map(|Reverse(best)| *best);
-            if let Some((_, place, at)) = bounded.pop_if(|next| best_scored.is_none_or(|best| *next < best)) {
-                if let Some((lead, name)) = self.score(&leads[place], place, at)? {
-                    names.insert((place, at), name);
-                    leads[place].shown[at] = lead;
-                    scored.push(Reverse((rank(&lead), place, at)));
+            if let Some((_, search_index, at)) = bounded.pop_if(|next| best_scored.is_none_or(|best| *next < best)) {
+                if let Some((lead, name)) = self.score(&leads[search_index], search_index, at)? {
+                    names.insert((search_index, at), name);
+                    leads[search_index].shown[at] = lead;
+                    scored.push(Reverse((rank(&lead), search_index, at)));
                 }
                 continue;
             }
-            let Some(Reverse((_, place, at))) = scored.pop() else { return Ok(()) };
-            let lead = leads[place].shown[at];
+            let Some(Reverse((_, search_index, at))) = scored.pop() else { return Ok(()) };
+            let lead = leads[search_index].shown[at];
             if self.bar.admits(&lead) && !self.judged.contains(&(lead.group, lead.id)) {
-                let rows = self.rows(leads, place, at, &mut names);
+                let rows = self.rows(leads, search_index, at, &mut names);
                 self.judge(lead.group, lead.id, rows)?;
             }
         }
@@ -129,15 +129,15 @@ impl<'a> Selection<'a> {
     fn rows<'l>(
         &mut self,
         leads: &[Leads<'l>],
-        place: usize,
+        search_index: usize,
         at: usize,
         names: &mut Names,
     ) -> Vec<(usize, Option<RowMatch<'l>>)> {
-        let (Lead { group, id, .. }, calibration) = (leads[place].shown[at], self.screening.calibration());
+        let (Lead { group, id, .. }, calibration) = (leads[search_index].shown[at], self.screening.calibration());
         let (tables, mut rows) = (&self.sources[0].judge.tables, Vec::new());
         for (other, (leads, judging)) in leads.iter().zip(&mut self.searches).enumerate() {
             let find = || leads.shown.binary_search_by_key(&(group, id), |it| (it.group, it.id)).ok();
-            let Some(at) = (other == place).then_some(at).or_else(find) else { continue };
+            let Some(at) = (other == search_index).then_some(at).or_else(find) else { continue };
             let scored = match names.remove(&(other, at)) {
                 Some(name) => Some((leads.shown[at], name)),
                 None => leads.score_and_name(leads.shown[at], &mut judging.scorer, calibration),
@@ -152,7 +152,7 @@ impl<'a> Selection<'a> {
     fn score(
         &mut self,
         leads: &Leads<'_>,
-        place: usize,
+        search_index: usize,
         at: usize,
     ) -> Result<Option<(Lead, Option<NameFound>)>, ApiError> {
         let lead = leads.shown[at];
@@ -164,7 +164,7 @@ impl<'a> Selection<'a> {
             Visibility::Gated { grants, .. } => usize::from(visible(grants, leads.labels(&lead))),
             Visibility::Ungated => 1,
         };
-        Ok(leads.score_and_name(lead, &mut self.searches[place].scorer, self.screening.calibration()))
+        Ok(leads.score_and_name(lead, &mut self.searches[search_index].scorer, self.screening.calibration()))
     }
 
     /// Reads a record and judges it by these searches. If several match, the most severe is kept.
@@ -187,15 +187,15 @@ impl<'a> Selection<'a> {
         let (seen, mut best) = (screening.visibility.show(record, on_primary), None::<Judged>);
         self.effort.fetched += usize::from(matches!(seen, Seen::Full(_)));
         self.hidden += usize::from(matches!(seen, Seen::Nothing) && planted(KnownBug::HiddenTakesAPlace));
-        for (place, mut row) in searches {
+        for (search_index, mut row) in searches {
             let mut by_search =
-                |record: &StoredRecord| judge.judge(&mut self.searches[place], record, row.take(), queued);
+                |record: &StoredRecord| judge.judge(&mut self.searches[search_index], record, row.take(), queued);
             let judged = match &seen {
                 Seen::Full(record) => by_search(record.get()),
                 Seen::Primary(record) => record.minimal(|record| {
                     let list = record.header.source.as_ref().map(|source| &source.list);
                     let is_hit_by_policy = |Judged { hit, grounds }: &Judged| {
-                        let (search, lookout) = (&screening.searches[place], grounds.lookout());
+                        let (search, lookout) = (&screening.searches[search_index], grounds.lookout());
                         !screening.is_below_policy(list, hit.score)
                             || hit.score >= screening.policy_threshold(search, list, lookout, &hit.evidence)
                     };
@@ -205,7 +205,7 @@ impl<'a> Selection<'a> {
                 Seen::Nothing => Ok(None),
             };
             let Some(mut judged) = judged? else { continue };
-            let query = &screening.searches[place].probe.query;
+            let query = &screening.searches[search_index].probe.query;
             judge.mark(*kept, screening, query, self.until, std::slice::from_mut(&mut judged.hit))??;
             // Keep the best by score, not by rank: a caller may compare the score with a threshold of its own.
             let strength = |hit: &Hit| (priority(hit).0, Reverse(hit.score));

@@ -97,11 +97,11 @@ proptest! {
     #[test]
     fn the_answer_is_that_of_an_exhaustive_scan(
         listed in proptest::collection::vec(listed(), 0..90),
-        asked in proptest::collection::vec((ask(), common_name(), proptest::option::of(common_name())), 16),
+        queries in proptest::collection::vec((test_query(), common_name(), proptest::option::of(common_name())), 16),
     ) {
         let groups = Groups::new(listed);
-        for (ask, name, second) in asked {
-            let screening = Ask { name: ask.name.as_ref().map(|_| name), ..ask }.screening_query(Visibility::Ungated);
+        for (test_query, name, second) in queries {
+            let screening = TestQuery { name: test_query.name.as_ref().map(|_| name), ..test_query }.screening_query(Visibility::Ungated);
             let screening = second.into_iter().fold(screening, with_second_reading).with_possible().on_primary();
             let (limit, (mut found, _)) = (screening.limit, groups.search(&screening));
             let mut expected = groups.scan(screening);

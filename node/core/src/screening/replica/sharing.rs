@@ -33,7 +33,7 @@ const ALONE_FOR: Duration = Duration::from_secs(1);
 /// The rows that a replica shares, and the state that decides whether it requests any.
 #[derive(Default)]
 pub(super) struct Sharing {
-    kept: Mutex<VecDeque<(Instant, IndexStep)>>,
+    recent_steps: Mutex<VecDeque<(Instant, IndexStep)>>,
     /// The calls since rows were last used, and the end of the latest.
     misses: Mutex<Option<(u32, Instant)>>,
     /// Signalled when a query waits for the index.
@@ -41,8 +41,8 @@ pub(super) struct Sharing {
 }
 
 impl Sharing {
-    fn kept(&self) -> MutexGuard<'_, VecDeque<(Instant, IndexStep)>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    fn recent_steps(&self) -> MutexGuard<'_, VecDeque<(Instant, IndexStep)>> {
+        self.recent_steps.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn misses(&self) -> MutexGuard<'_, Option<(u32, Instant)>> {
@@ -56,24 +56,24 @@ impl Sharing {
     }
 
     fn has_step_after(&self, after: u64) -> bool {
-        self.kept().back().is_some_and(|(_, step)| step.upto > after)
+        self.recent_steps().back().is_some_and(|(_, step)| step.upto > after)
     }
 
     /// Drops the old steps, or after a purge all: they have names in plain text.
     pub fn expire(&self, is_purged: bool) {
-        self.kept().retain(|(at, _)| !is_purged && at.elapsed() < KEPT_FOR);
+        self.recent_steps().retain(|(at, _)| !is_purged && at.elapsed() < KEPT_FOR);
     }
 
     /// Keeps a step of the leader's indexer for the other voters. A step that is too small to be asked for is kept only
     /// after other kept steps, so that they have no gap.
     pub fn keep(&self, after: u64, upto: u64, changes: &[RowChange]) {
-        if changes.len() < CHANGES_MIN && self.kept().is_empty() {
+        if changes.len() < CHANGES_MIN && self.recent_steps().is_empty() {
             return;
         }
-        let (step, mut kept) = (IndexStep { after, upto, rows: RowChange::encode_all(changes) }, self.kept());
-        kept.push_back((Instant::now(), step));
-        while kept.iter().map(|(_, step)| step.rows.len()).sum::<usize>() > KEPT_BYTES_MAX {
-            kept.pop_front();
+        let (step, mut recent_steps) = (IndexStep { after, upto, rows: RowChange::encode_all(changes) }, self.recent_steps());
+        recent_steps.push_back((Instant::now(), step));
+        while recent_steps.iter().map(|(_, step)| step.rows.len()).sum::<usize>() > KEPT_BYTES_MAX {
+            recent_steps.pop_front();
         }
     }
 
@@ -118,8 +118,8 @@ impl Replica {
         };
         timeout(LEADER_WAIT, beyond).await.ok()??;
         self.0.sharing.expire(false);
-        let kept = self.0.sharing.kept();
-        Some(kept.iter().map(|(_, step)| step).filter(|step| step.upto > after).cloned().collect())
+        let recent_steps = self.0.sharing.recent_steps();
+        Some(recent_steps.iter().map(|(_, step)| step).filter(|step| step.upto > after).cloned().collect())
     }
 
     /// The leader's steps, if this replica has enough to index for them to be worth a call.
@@ -185,8 +185,8 @@ mod tests {
         let sharing = Sharing::default();
         sharing.keep(1, 2, &changes());
         sharing.expire(false);
-        assert_eq!(sharing.kept().len(), 1);
+        assert_eq!(sharing.recent_steps().len(), 1);
         sharing.expire(true);
-        assert!(sharing.kept().is_empty());
+        assert!(sharing.recent_steps().is_empty());
     }
 }

@@ -47,7 +47,7 @@ fn is_of_paper(term: &Term) -> bool {
 
 /// If a term holds a result of the entry rules (a flag or a line of advice), the position of the traveller concerned.
 fn traveller_of_entry(term: &Term) -> Option<u16> {
-    let of_flag = flag_of(term).filter(|(_, flag)| flag.is_from_entry_rules()).map(|(whom, _)| whom);
+    let of_flag = flag_of(term).filter(|(_, flag)| flag.is_from_entry_rules()).map(|(traveller, _)| traveller);
     of_flag.or_else(|| notice_of(term).map(|it| it.traveller))
 }
 
@@ -341,16 +341,16 @@ impl<'a> Redaction<'a> {
         stored: &StoredLeaf,
     ) -> Result<bool, ApiError> {
         let service = self.service;
-        let opened = || service.reader.decrypt_event(index, stored).map(|(_, payload)| payload.unwrap_or_default());
+        let decrypt = || service.reader.decrypt_event(index, stored).map(|(_, payload)| payload.unwrap_or_default());
         match header.kind() {
-            Some(EventKind::LinkCreate) => self.sees_ends(&opened()?).await,
+            Some(EventKind::LinkCreate) => self.sees_ends(&decrypt()?).await,
             Some(EventKind::SubjectQuery) => {
-                let payload = opened()?;
+                let payload = decrypt()?;
                 let was_shown = payload.records().any(|(id, _)| id == record);
                 Ok(was_shown || !self.hides_unsaved(&payload).await?)
             }
             Some(EventKind::LookBack) => {
-                let payload = opened()?;
+                let payload = decrypt()?;
                 Ok(!is_automatic(header, &payload) || self.sees_ends(&payload).await?)
             }
             _ => Ok(true),
@@ -438,22 +438,22 @@ impl<'a> Redaction<'a> {
         if self.sees_enhanced {
             return Ok(());
         }
-        let (mut terms, mut whose) = (Vec::new(), BTreeSet::new());
-        for of_one in payload.terms.chunk_by(|_, next| next.field != TRAVELLER) {
-            terms.extend_from_slice(of_one);
-            if self.names_enhanced_document(of_one, at).await? {
+        let (mut terms, mut enhanced_travellers) = (Vec::new(), BTreeSet::new());
+        for traveller_terms in payload.terms.chunk_by(|_, next| next.field != TRAVELLER) {
+            terms.extend_from_slice(traveller_terms);
+            if self.names_enhanced_document(traveller_terms, at).await? {
                 // Treat the document as enhanced, whatever kind the officer entered.
                 let value = TravelDocumentKind::EnhancedLicence.to_string();
                 terms.push(Term { field: DOCUMENT_KIND.to_string(), value });
-                let traveller = of_one.first().filter(|term| term.field == TRAVELLER);
-                whose.extend(traveller.and_then(|term| term.value.parse::<u16>().ok()));
+                let traveller = traveller_terms.first().filter(|term| term.field == TRAVELLER);
+                enhanced_travellers.extend(traveller.and_then(|term| term.value.parse::<u16>().ok()));
             }
         }
         without_enhanced_documents(&mut terms);
-        let is_of_one = |ground: Ground| ground.record.is_none() && whose.contains(&ground.whom);
-        terms.retain(|term| term.field != GROUND || !term.value.parse::<Ground>().is_ok_and(is_of_one));
-        terms.retain(|term| !flag_of(term).is_some_and(|(whom, flag)| flag.is_from_scan() && whose.contains(&whom)));
-        terms.retain(|term| !traveller_of_entry(term).is_some_and(|whom| whose.contains(&whom)));
+        let is_of_enhanced = |ground: Ground| ground.record.is_none() && enhanced_travellers.contains(&ground.whom);
+        terms.retain(|term| term.field != GROUND || !term.value.parse::<Ground>().is_ok_and(is_of_enhanced));
+        terms.retain(|term| !flag_of(term).is_some_and(|(traveller, flag)| flag.is_from_scan() && enhanced_travellers.contains(&traveller)));
+        terms.retain(|term| !traveller_of_entry(term).is_some_and(|traveller| enhanced_travellers.contains(&traveller)));
         payload.terms = terms;
         Ok(())
     }

@@ -40,7 +40,9 @@ pub(super) struct Evidence {
     receipt: Hash,
     pub leaf: Leaf,
     pub payload: EventPayload,
+    /// The event's records that its user did not create.
     of_others: Vec<RecordId>,
+    /// The subject of the record that the event opened, wrote or showed.
     about: Option<Described>,
 }
 
@@ -65,7 +67,7 @@ impl Evidence {
     /// colleagues.
     pub fn has_name_or_number(&self) -> bool {
         let header = &self.leaf.header;
-        let is_typed = || Asked::each(&self.payload, UnixMillis(header.at_ms)).iter().any(|asked| !asked.is_empty());
+        let is_typed = || Asked::each(&self.payload, UnixMillis(header.at_ms)).iter().any(|queried| !queried.is_empty());
         deed(header.kind()).is_some() && (self.about.is_some() || is_typed())
     }
 
@@ -82,8 +84,8 @@ impl Evidence {
         rules: &Rules,
         tables: &search::Tables,
     ) -> Vec<Finding> {
-        let (least, with_colleagues) = (rules.least_of_all(), self.concerns_colleagues(rules));
-        watch.take(&self.event(), |asked| circle.alike(asked, least, with_colleagues, tables))
+        let (min_score, with_colleagues) = (rules.least_of_all(), self.concerns_colleagues(rules));
+        watch.take(&self.event(), |queried| circle.alike(queried, min_score, with_colleagues, tables))
     }
 }
 

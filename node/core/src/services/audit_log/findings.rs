@@ -85,17 +85,17 @@ impl AuditService {
                 Logs::only(self.audit_group(group)?, admitted).await?
             }
         };
-        let place = match request.page_token.as_str() {
+        let cursor = match request.page_token.as_str() {
             "" => begin(&logs, &request).await?,
             token => ScanCursor::read(token)
                 .ok_or_else(|| Invalid::new("page_token", "is not a token from this search".into()))?,
         };
-        let (mut ends, behind) = (place.end.clone().into_iter(), logs.lagging_names());
+        let (mut ends, behind) = (cursor.end.clone().into_iter(), logs.lagging_names());
         let searches = self.searches.enter(admitted.left()?).await?;
         let (service, reader) = (self.clone(), admitted.clone());
         let scan = async move {
             let _searches = searches;
-            service.scan_users(&reader, &logs, &wanted, place).await
+            service.scan_users(&reader, &logs, &wanted, cursor).await
         };
         let scanned = self.work.drive(Box::pin(scan)).await;
         let (findings, next) =
@@ -119,7 +119,7 @@ impl AuditService {
         reader: &Admitted,
         logs: &Logs,
         wanted: &Wanted,
-        place: ScanCursor,
+        cursor: ScanCursor,
     ) -> Result<(Found, Option<ScanCursor>), ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let tables: &search::Tables = &self.tables;
@@ -133,7 +133,7 @@ impl AuditService {
             looked_at: 0,
             begun: Instant::now(),
         };
-        let ScanCursor { from, end, at } = place;
+        let ScanCursor { from, end, at } = cursor;
         let mut after = at.as_ref().map(|(user, _)| user.clone());
         let mut accounts: VecDeque<Profile> = VecDeque::new();
         if let Some(user) = wanted.user.as_ref().or(after.as_ref()) {
@@ -198,15 +198,15 @@ async fn begin(logs: &Logs, request: &message::FindingsRequest) -> Result<ScanCu
     let (since, until) = (time("since", &request.since)?, time("until", &request.until)?);
     let ranges = logs.ranges(LogPeriod { since, until, with_late: false }).await?;
     let mut resumed = [request.from.unwrap_or(0)].into_iter().chain(request.from_added.iter().copied());
-    let mut place = ScanCursor { from: Vec::new(), end: Vec::new(), at: None };
+    let mut cursor = ScanCursor { from: Vec::new(), end: Vec::new(), at: None };
     for (group, range) in logs.groups.iter().zip(ranges) {
         let from = range.start.max(resumed.next().unwrap_or(0));
-        place.from.push(from);
+        cursor.from.push(from);
         // Give an unavailable log an empty range, so that the next search resumes that log at `from` and skips no
         // event.
-        place.end.push(if logs.lost.contains(&group.id()) { from } else { range.end });
+        cursor.end.push(if logs.lost.contains(&group.id()) { from } else { range.end });
     }
-    Ok(place)
+    Ok(cursor)
 }
 
 impl std::fmt::Display for ScanCursor {
@@ -285,15 +285,15 @@ impl MisuseScan<'_> {
         }
         let (mut reading, mut has_progressed) = (read(&begins), false);
         loop {
-            let places = reading.places();
+            let positions = reading.places();
             let Some(MergedLeaf { group, log, index, stored }) = reading.next().await? else { return Ok(None) };
             // Scan at least one event, so that the search makes progress.
             if has_progressed && self.is_enough() {
-                return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));
+                return Ok(Some(positions.iter().zip(from).map(|(next, from)| *next.max(from)).collect()));
             }
-            let is_due = from.get(log).is_some_and(|from| index >= *from);
-            self.event(&mut watch, &circle, group, index, &stored, is_due).await?;
-            has_progressed |= is_due;
+            let is_in_period = from.get(log).is_some_and(|from| index >= *from);
+            self.event(&mut watch, &circle, group, index, &stored, is_in_period).await?;
+            has_progressed |= is_in_period;
         }
     }
 
@@ -305,7 +305,7 @@ impl MisuseScan<'_> {
         group: GroupId,
         index: u64,
         stored: &StoredLeaf,
-        is_due: bool,
+        is_in_period: bool,
     ) -> Result<(), ApiError> {
         let (wanted, mut evidence) = (self.wanted, self.gatherer.open(index, stored)?);
         if evidence.is_of_system() {
@@ -319,7 +319,7 @@ impl MisuseScan<'_> {
             self.redaction.redact(header, payload).await?;
         }
         self.gatherer.add_others(&mut evidence, &wanted.rules).await?;
-        if !is_due {
+        if !is_in_period {
             watch.pass(&evidence.event());
             return Ok(());
         }
@@ -350,12 +350,12 @@ mod tests {
 
     #[test]
     fn a_scan_cursor_round_trips_and_invalid_text_is_rejected() {
-        let place = ScanCursor {
+        let cursor = ScanCursor {
             from: vec![3, 0],
             end: vec![90, 5],
             at: Some((UserId::new("officer-1").expect("code"), vec![17, 2])),
         };
-        assert_eq!(ScanCursor::read(&place.to_string()), Some(place));
+        assert_eq!(ScanCursor::read(&cursor.to_string()), Some(cursor));
         for text in ["", "1 2", "1 2 3", "1 2 x officer", "1 2 3 officer 4", "-1 2 3 officer", "1,1 2,2 3 officer"] {
             assert_eq!(ScanCursor::read(text), None, "{text}");
         }
@@ -363,17 +363,17 @@ mod tests {
 
     #[test]
     fn rules_parse_from_text_and_errors_name_the_cause() {
-        let asked = |rules: &str, only: &[&str]| {
+        let parse_rules = |rules: &str, only: &[&str]| {
             let only = only.iter().map(|code| code.to_string()).collect();
             rules_of(message::FindingsRequest { rules: rules.into(), only, ..Default::default() })
         };
-        assert_eq!(asked("", &[]), Ok(Rules::default()));
-        assert_eq!(asked("{}", &[]), Ok(Rules::default()), "omitted settings have their defaults");
-        let off = asked(r#"{"fishing": null, "returning": {"times": 3}}"#, &[]).expect("reads");
+        assert_eq!(parse_rules("", &[]), Ok(Rules::default()));
+        assert_eq!(parse_rules("{}", &[]), Ok(Rules::default()), "omitted settings have their defaults");
+        let off = parse_rules(r#"{"fishing": null, "returning": {"times": 3}}"#, &[]).expect("reads");
         assert_eq!((off.fishing, off.returning.map(|rule| (rule.days, rule.times))), (None, Some((7, 3))));
         let whole = serde_json::to_string(&Rules::default()).expect("writes");
-        assert_eq!(asked(&whole, &[]), Ok(Rules::default()), "the rules round-trip");
-        assert_eq!(asked("", &["self"]).expect("reads").relation, None);
+        assert_eq!(parse_rules(&whole, &[]), Ok(Rules::default()), "the rules round-trip");
+        assert_eq!(parse_rules("", &["self"]).expect("reads").relation, None);
         for (rules, only, part) in [
             ("{", &[][..], "rules: EOF"),
             (r#"{"fishin": null}"#, &[], "unknown field `fishin`"),
@@ -382,7 +382,7 @@ mod tests {
             (r#"{"hours": {"stations": {"2404": {"from": "5", "to": "06:00"}}}}"#, &[], "`5` is not a time of day"),
             ("", &["selfie"], "only: `selfie` is not a rule: self, relation"),
         ] {
-            let error = asked(rules, only).expect_err(rules);
+            let error = parse_rules(rules, only).expect_err(rules);
             assert!(error.contains(part), "{rules}: {error}");
         }
     }

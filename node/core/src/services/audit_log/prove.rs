@@ -78,12 +78,12 @@ impl AuditService {
     ) -> Result<Released<message::ProveAllResponse>, ApiError> {
         let message::ProveAllRequest { group, year, size, indexes, receipts } = request;
         let group = self.audit_group(&group)?;
-        let (field, entries, most) = match receipts.is_empty() {
+        let (field, entries, limit) = match receipts.is_empty() {
             true => ("indexes", indexes.len(), PAGE_MAX),
             false => ("receipts", receipts.len(), RECEIPTS_MAX),
         };
-        if entries == 0 || entries > most || entries != indexes.len() + receipts.len() {
-            let reason = format!("has {entries} entries, must have 1 to {most}; give either indexes or receipts");
+        if entries == 0 || entries > limit || entries != indexes.len() + receipts.len() {
+            let reason = format!("has {entries} entries, must have 1 to {limit}; give either indexes or receipts");
             return Err(Invalid::new(field, reason).into());
         }
         let read = |receipt: &String| -> Result<Hash, ApiError> {

@@ -163,9 +163,9 @@ impl AuditService {
         let stored = if logs.lost.contains(&log.id()) { None } else { log.query(&query).await? };
         // After a restore, another event may have that index.
         let stored = stored.filter(|it| Receipt(it.hash()).to_string() == finding.receipt);
-        let opened =
+        let decrypted =
             stored.map(|it| unless_damaged(self.reader.decrypt_event(query.index, &it))).transpose()?.flatten();
-        let event = opened.as_ref().and_then(|(leaf, payload)| Some((&leaf.header, payload.as_ref()?)));
+        let event = decrypted.as_ref().and_then(|(leaf, payload)| Some((&leaf.header, payload.as_ref()?)));
         // The reviewer's note may quote what was redacted for this reader, so it is removed too.
         if redaction.redact_finding(finding, event).await? && queued.reviewed_by != admitted.caller.user.as_str() {
             queued.note.clear();
@@ -215,7 +215,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_returns_expire_unreviewed() {
+    fn only_findings_of_the_returning_rule_expire_unreviewed() {
         let of = |rule: &str| expiry(&message::Finding { rule: rule.into(), ..Default::default() }, UnixMillis(5));
         assert_eq!(["returning", "self", "further"].map(of), [Some(UnixMillis(5 + KEPT_MS)), None, None]);
     }

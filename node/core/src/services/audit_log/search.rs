@@ -189,8 +189,8 @@ impl Wanted {
         leaf: &StoredLeaf,
         redaction: &mut Redaction<'_>,
     ) -> Result<bool, ApiError> {
-        let opened = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
-        let (in_time, header) = (opened.is_within(self.since, self.until), opened.header);
+        let decoded = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
+        let (in_time, header) = (decoded.is_within(self.since, self.until), decoded.header);
         let session = header.circumstances.as_ref().and_then(|it| it.session);
         let is_match = in_time
             && self.user.as_ref().is_none_or(|user| header.user == *user)

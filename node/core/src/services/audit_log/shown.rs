@@ -50,16 +50,16 @@ impl AuditService {
         let (Leaf { header, .. }, payload) = self.reader.decrypt_event(index, &stored)?;
         let destroyed = payload.is_none();
         let payload = payload.unwrap_or_default();
-        let given = AuditedAnswer { header: &header, payload: &payload };
+        let audited = AuditedAnswer { header: &header, payload: &payload };
         let mut built = match destroyed {
             true => RebuiltAnswer::nothing("its details were destroyed after their retention period"),
-            false => self.rebuild_by_kind(admitted, &given).await?,
+            false => self.rebuild_by_kind(admitted, &audited).await?,
         };
         if matches!(built.compared, Comparison::Different(_))
-            && let Some(then) = without_licence_states(&payload)
+            && let Some(old_payload) = without_licence_states(&payload)
         {
-            let given = AuditedAnswer { header: &header, payload: &then };
-            let earlier = Box::pin(self.rebuild_by_kind(admitted, &given)).await?;
+            let audited = AuditedAnswer { header: &header, payload: &old_payload };
+            let earlier = Box::pin(self.rebuild_by_kind(admitted, &audited)).await?;
             if matches!(earlier.compared, Comparison::Same) {
                 built = earlier;
             }
@@ -84,22 +84,22 @@ impl AuditService {
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SHOWN.kind), payload)).await
     }
 
-    async fn rebuild_by_kind(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
-        match (given.header.verdict(), given.header.kind()) {
+    async fn rebuild_by_kind(&self, admitted: &Admitted, audited: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
+        match (audited.header.verdict(), audited.header.kind()) {
             (Some(Verdict::Answered), Some(EventKind::Query | EventKind::BatchRow)) => {
-                self.rebuild_screen(admitted, given).await
+                self.rebuild_screen(admitted, audited).await
             }
-            (Some(Verdict::Answered), Some(EventKind::RecordView)) => self.rebuild_record(admitted, given).await,
+            (Some(Verdict::Answered), Some(EventKind::RecordView)) => self.rebuild_record(admitted, audited).await,
             (Some(Verdict::Answered), Some(EventKind::Inspect)) => {
-                self.inspections.rebuild_inspection(admitted, given).await
+                self.inspections.rebuild_inspection(admitted, audited).await
             }
             (Some(Verdict::Answered), _) => Ok(RebuiltAnswer::nothing("answers of this kind cannot be rebuilt")),
             _ => Ok(RebuiltAnswer::nothing("the request returned no answer")),
         }
     }
 
-    async fn rebuild_record(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
-        let [result] = given.payload.results.as_slice() else {
+    async fn rebuild_record(&self, admitted: &Admitted, audited: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
+        let [result] = audited.payload.results.as_slice() else {
             return Ok(RebuiltAnswer::nothing("its event names no record"));
         };
         let id = RecordId(result.id);
@@ -119,7 +119,7 @@ impl AuditService {
             Err(ApiError::NoRecord | ApiError::Hidden(_)) => return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE)),
             Err(error) => return Err(error),
         };
-        let compared = match given.is(&mut record) {
+        let compared = match audited.is(&mut record) {
             true => Comparison::Same,
             false => Comparison::Different("this software version formats the record differently".into()),
         };
@@ -144,11 +144,11 @@ impl AuditService {
         visible.map(|record| self.records.message(&record)).collect::<Result<_, _>>().map(Some)
     }
 
-    async fn rebuild_screen(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
-        let AuditedAnswer { header, payload } = given;
+    async fn rebuild_screen(&self, admitted: &Admitted, audited: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
+        let AuditedAnswer { header, payload } = audited;
         let at = UnixMillis(header.at_ms);
         let input = match QueryInput::from_terms(&payload.terms, at, &self.tables) {
-            Ok(asked) => asked,
+            Ok(input) => input,
             Err(reason) => return Ok(RebuiltAnswer::nothing(reason)),
         };
         let version = payload.policies.unwrap_or_default();
@@ -156,17 +156,17 @@ impl AuditService {
             return Ok(RebuiltAnswer::nothing(format!("version {version} of the matching policies is missing")));
         };
         let purpose = Purpose::new(&header.purpose)?;
-        let rules = given.rules(policies.clone(), purpose.clone());
-        let question = input.screening_query(at, &rules, &admitted.visibility, &self.tables).with_possible();
+        let rules = audited.rules(policies.clone(), purpose.clone());
+        let original_query = input.screening_query(at, &rules, &admitted.visibility, &self.tables).with_possible();
         let reported = match payload.inspected.iter().flatten().next() {
-            Some(kept) => match self.inspections.rebuild_document_status(admitted, kept).await? {
+            Some(inspected_row) => match self.inspections.rebuild_document_status(admitted, inspected_row).await? {
                 None => return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE)),
                 standing => standing,
             },
             None => None,
         };
         let RebuiltHits { hits, labels } =
-            self.searcher.recompute_hits(admitted, Arc::new(question), &payload.results).await?;
+            self.searcher.recompute_hits(admitted, Arc::new(original_query), &payload.results).await?;
         let more = if labels.len() == payload.results.len() { more(payload, 0) } else { More::default() };
         let at_the_lane = header.kind() == Some(EventKind::Query)
             && Need::Question.function(&purpose) == Some(Function::PrimaryQuery);
@@ -198,23 +198,23 @@ impl AuditService {
             if let Some(records) = records.clone() {
                 let mut whole =
                     message::ScreenWithRecordsResponse { screen: Some(answer), records, as_of: None, audit: None };
-                let is_same = given.is(&mut whole);
+                let is_same = audited.is(&mut whole);
                 return (whole.screen.unwrap_or_default(), is_same);
             }
             // Earlier releases answered without a verdict. Those from before calibration, whose events have no
             // `list_size`, also answered without `unchecked`.
             let mut earlier = message::ScreenResponse { advice: String::new(), verdict: None, ..answer.clone() };
             earlier.unchecked.retain(|_| payload.list_size.is_some());
-            if given.is(&mut earlier) {
+            if audited.is(&mut earlier) {
                 (earlier, true)
             } else {
-                let is_same = given.is(&mut answer);
+                let is_same = audited.is(&mut answer);
                 (answer, is_same)
             }
         };
-        let ways = ways(&hits, &payload.results, &labels, at_the_lane);
+        let variants = redaction_variants(&hits, &payload.results, &labels, at_the_lane);
         let whole = hits.clone();
-        let (screen, compared) = match ways.map(&answer).find(|(_, is_same)| *is_same) {
+        let (screen, compared) = match variants.map(&answer).find(|(_, is_same)| *is_same) {
             _ if labels.len() < payload.results.len() => (answer(whole).0, Comparison::Not(RECORD_UNAVAILABLE.into())),
             Some((answer, _)) => (answer, Comparison::Same),
             None => (answer(whole).0, Comparison::Different(differs(&hits, &payload.results))),
@@ -237,19 +237,19 @@ impl AuditService {
 /// An event's payload as it was interpreted by earlier releases, which ignored the issuing state of a driver's licence.
 /// None if the event names no such licence.
 fn without_licence_states(payload: &EventPayload) -> Option<EventPayload> {
-    let mut then = payload.clone();
-    for term in then.terms.iter_mut().filter(|term| term.field == "document") {
+    let mut old_payload = payload.clone();
+    for term in old_payload.terms.iter_mut().filter(|term| term.field == "document") {
         if let Some(value) = licence::with_unknown_issuer(&term.value) {
             term.value = value;
         }
     }
-    (then.terms != payload.terms).then_some(then)
+    (old_payload.terms != payload.terms).then_some(old_payload)
 }
 
 /// The possible redactions of the hits. At a lane, a record that is hidden from the officer or over their quota shows
 /// only its action. Events mark such hits, but older events have only the digest, so each combination of full and
 /// reduced hits is tried against it: per hit if there are few, otherwise per set of labels.
-fn ways(
+fn redaction_variants(
     hits: &[Hit],
     results: &[ResultRef],
     labels: &BTreeMap<RecordId, Labels>,
@@ -261,18 +261,18 @@ fn ways(
     let mut classes: Vec<Option<&Labels>> = Vec::new();
     let mut each = Vec::new();
     for hit in hits {
-        let own = labels.get(&hit.id);
-        let known = classes.iter().position(|class| *class == own).filter(|_| hits.len() > TRIED_MAX);
+        let hit_labels = labels.get(&hit.id);
+        let known = classes.iter().position(|class| *class == hit_labels).filter(|_| hits.len() > TRIED_MAX);
         let class = known.unwrap_or_else(|| {
-            classes.push(own);
+            classes.push(hit_labels);
             classes.len() - 1
         });
         each.push((class, hit.clone(), on_primary(hit.clone())));
     }
     let tried = if at_the_lane && classes.len() <= TRIED_MAX { 1_u32 << classes.len() } else { 1 };
     let tried = (0..tried).map(move |minimal| {
-        let shown = |(class, whole, less): &(usize, Hit, Hit)| {
-            if (minimal >> class) & 1 == 1 { less.clone() } else { whole.clone() }
+        let shown = |(class, whole, reduced): &(usize, Hit, Hit)| {
+            if (minimal >> class) & 1 == 1 { reduced.clone() } else { whole.clone() }
         };
         each.iter().map(shown).collect()
     });

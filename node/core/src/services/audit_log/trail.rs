@@ -84,22 +84,22 @@ impl AuditService {
         let logs = self.shards.current_logs(admitted).await?;
         let mut redaction = self.redactor.redaction(admitted);
         let wanted = self.wanted(&criteria, &mut redaction).await?;
-        let mut among = logs.within(wanted.since, wanted.until).await?;
+        let mut ranges = logs.within(wanted.since, wanted.until).await?;
         if !before.is_empty() {
             // A log that was added since the first page has nothing older than that page.
-            among = among.into_iter().zip(&before).map(|(all, &before)| all.start..all.end.min(before)).collect();
+            ranges = ranges.into_iter().zip(&before).map(|(all, &before)| all.start..all.end.min(before)).collect();
         }
-        let mut reading = logs.read(&wanted.ways, among, Order::NewestFirst);
+        let mut reading = logs.read(&wanted.ways, ranges, Order::NewestFirst);
         // Stop at half of the remaining time, so that a slow archive gives a short page instead of a timeout.
         let stop = Instant::now() + admitted.left()? / 2;
         let (mut events, mut partial, mut looked_at, mut bytes) = (Vec::new(), Vec::new(), 0, 0);
-        let places = loop {
-            let places = reading.places();
+        let positions = loop {
+            let positions = reading.places();
             // Offer no further page just because a log is unreachable, or paging would not end while it is down. The
             // response names that log in `behind`.
             let Some(leaf) = reading.next().await? else { break Vec::new() };
             if looked_at == SCANNED_MAX || (looked_at > 0 && Instant::now() >= stop) {
-                break places;
+                break positions;
             }
             looked_at += 1;
             if !is_wanted(&wanted, &logs, &leaf, &mut redaction).await? {
@@ -107,7 +107,7 @@ impl AuditService {
             }
             // Checked after the match, so that a further page is not announced for an event that is hidden.
             if events.len() == size || bytes >= PAGE_BYTES_MAX {
-                break places;
+                break positions;
             }
             let MergedLeaf { group, index, stored, .. } = leaf;
             bytes += stored.bytes.len() + stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
@@ -120,7 +120,7 @@ impl AuditService {
             events.push(event);
         };
         let lost = Vec::from_iter(logs.groups.iter().map(|group| logs.lost.contains(&group.id())));
-        let next = next_places(places, &before, &lost);
+        let next = next_positions(positions, &before, &lost);
         let body = message::AuditTrailResponse { events, next, behind: logs.lagging_names(), audit: None, partial };
         let payload = redaction.payload();
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(TRAIL.kind), payload)).await
@@ -136,13 +136,13 @@ impl AuditService {
 
 /// Where each log continues. An unreachable (`lost`) log keeps its position, so that a later page reads it once it
 /// answers again.
-fn next_places(mut places: Vec<u64>, before: &[u64], lost: &[bool]) -> Vec<u64> {
-    for (log, (place, &is_lost)) in places.iter_mut().zip(lost).enumerate() {
+fn next_positions(mut positions: Vec<u64>, before: &[u64], lost: &[bool]) -> Vec<u64> {
+    for (log, (position, &is_lost)) in positions.iter_mut().zip(lost).enumerate() {
         if is_lost {
-            *place = before.get(log).copied().unwrap_or(UNREAD);
+            *position = before.get(log).copied().unwrap_or(UNREAD);
         }
     }
-    places
+    positions
 }
 
 /// Refuses downloads to an outside agency: it may need written authority for each record that it passes on, and an
@@ -176,13 +176,13 @@ async fn is_wanted(
 
 #[cfg(test)]
 mod tests {
-    use super::{UNREAD, next_places};
+    use super::{UNREAD, next_positions};
 
     #[test]
     fn a_lost_log_keeps_its_position_but_adds_no_page() {
         let lost = [false, true];
-        assert_eq!(next_places(vec![40, 0], &[], &lost), [40, UNREAD]);
-        assert_eq!(next_places(vec![20, 0], &[40, 17], &lost), [20, 17]);
-        assert!(next_places(Vec::new(), &[20, 17], &lost).is_empty());
+        assert_eq!(next_positions(vec![40, 0], &[], &lost), [40, UNREAD]);
+        assert_eq!(next_positions(vec![20, 0], &[40, 17], &lost), [20, 17]);
+        assert!(next_positions(Vec::new(), &[20, 17], &lost).is_empty());
     }
 }

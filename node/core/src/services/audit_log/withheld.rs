@@ -42,9 +42,9 @@ impl Redaction<'_> {
         if let Some((header, payload)) = event
             && !self.hides_subject(header, payload).await?
         {
-            let (mut seen, at) = (payload.clone(), UnixMillis(header.at_ms));
-            self.redact(header, &mut seen).await?;
-            if Asked::each(&seen, at) == Asked::each(payload, at) {
+            let (mut redacted, at) = (payload.clone(), UnixMillis(header.at_ms));
+            self.redact(header, &mut redacted).await?;
+            if Asked::each(&redacted, at) == Asked::each(payload, at) {
                 return Ok(false);
             }
             finding.why = WITHOUT_DETAILS.into();

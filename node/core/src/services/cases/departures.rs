@@ -70,9 +70,9 @@ impl CaseWriter {
         for (id, crossing) in crossings {
             let newest = self.shards.fresh(admitted, *id).await?.get(CROSSINGS, *id).await?;
             let Some(newest) = newest.filter(|it| it.header.version > 1) else { continue };
-            let now: Crossing = self.records.open_as(&newest)?;
-            let now = Some(&now).filter(|_| newest.header.state == RecordState::Active);
-            self.reopen_stays(admitted, newest.header.created.at, crossing, now).await?;
+            let corrected: Crossing = self.records.open_as(&newest)?;
+            let corrected = Some(&corrected).filter(|_| newest.header.state == RecordState::Active);
+            self.reopen_stays(admitted, newest.header.created.at, crossing, corrected).await?;
         }
         Ok(())
     }

@@ -61,8 +61,8 @@ impl CrossingReader {
         if versions.first().is_some_and(|newest| self.was_withdrawn(newest)) {
             return Ok(None);
         }
-        let then = versions.iter().find(|it| it.header.updated.at <= at).or(versions.last()).cloned();
-        self.open_crossing(admitted, then, with_enhanced).await
+        let version_then = versions.iter().find(|it| it.header.updated.at <= at).or(versions.last()).cloned();
+        self.open_crossing(admitted, version_then, with_enhanced).await
     }
 
     /// Whether the caller may see tribal cards and enhanced licences, which the policies restrict to one agency at
@@ -120,10 +120,10 @@ impl CrossingReader {
             admitted.left()?;
             let rows = self.store.timeline(&tokens, after, chunk).await?;
             let is_last = rows.len() < chunk;
-            let wanted = Vec::from_iter(rows.iter().map(|place| (CROSSINGS, place.id, None)));
+            let wanted = Vec::from_iter(rows.iter().map(|position| (CROSSINGS, position.id, None)));
             let records = self.store.get_many(&wanted).await?;
-            for (place, record) in rows.into_iter().zip(records) {
-                if from.is_some_and(|from| place.at < from) {
+            for (position, record) in rows.into_iter().zip(records) {
+                if from.is_some_and(|from| position.at < from) {
                     return Ok((found, None));
                 }
                 if looked_at == LIST_LOOKED_AT_MAX {
@@ -138,7 +138,7 @@ impl CrossingReader {
                     }
                     found.push(one);
                 }
-                after = Some(place);
+                after = Some(position);
             }
             if is_last {
                 return Ok((found, None));

@@ -154,8 +154,8 @@ impl DocumentLookup {
         shown: &ShownDocument,
         known: &Documents,
     ) -> Result<message::DocumentStanding, ApiError> {
-        let opens = |header: &RecordHeader| self.gate.would_open(admitted, Object::of(header));
-        self.standing_among(shown, admitted.at, &admitted.visibility, &opens, known)
+        let may_see = |header: &RecordHeader| self.gate.would_open(admitted, Object::of(header));
+        self.standing_among(shown, admitted.at, &admitted.visibility, &may_see, known)
     }
 
     /// The status of the first of these documents that is reported lost, stolen or revoked, as far as the caller may
@@ -352,12 +352,12 @@ impl DocumentLookup {
         shown: &ShownDocument,
         at: UnixMillis,
         visibility: &Visibility,
-        opens: &MaySee<'_>,
+        may_see: &MaySee<'_>,
         known: &Documents,
     ) -> Result<message::DocumentStanding, ApiError> {
         let (mut held, mut silent) = (Vec::new(), known.silent.clone());
         for record in &known.records {
-            match self.document_held(visibility, opens, record.clone()) {
+            match self.document_held(visibility, may_see, record.clone()) {
                 Ok(found) => held.extend(found),
                 Err(error @ ApiError::Group(GroupError::Unavailable { .. })) => silent = Some(error),
                 Err(error) => return Err(error),
@@ -394,8 +394,8 @@ impl DocumentLookup {
             held.extend(self.document_held(&admitted.visibility, &|_| false, record.clone())?);
         }
         held.retain(|it| it.document.kind == TravelDocumentKind::Visa);
-        let place = meant(&Vec::from_iter(held.iter().map(|it| &it.document)), shown);
-        let found = place.map(|place| held.swap_remove(place));
+        let index = meant(&Vec::from_iter(held.iter().map(|it| &it.document)), shown);
+        let found = index.map(|index| held.swap_remove(index));
         let gap = match &found {
             Some(it) if it.document.status != DocumentStatus::Valid => None,
             Some(_) => known.silent.clone(),
@@ -408,12 +408,12 @@ impl DocumentLookup {
     fn document_held(
         &self,
         visibility: &Visibility,
-        opens: &MaySee<'_>,
+        may_see: &MaySee<'_>,
         record: StoredRecord,
     ) -> Result<Option<Held>, ApiError> {
         let RecordHeader { id, kind, .. } = record.header;
         let enhanced = kind == RecordKind::EnhancedDocument;
-        if enhanced && !opens(&record.header) {
+        if enhanced && !may_see(&record.header) {
             return Ok(None);
         }
         Ok(match visibility.show(Hidden::new(record), true) {

@@ -111,8 +111,8 @@ impl DocumentLookup {
         self.groups.get(GroupId::Directory).is_ok_and(|it| it.machine().level().has(Feature::PapersByHolder))
     }
 
-    /// The papers of a passport, or else the documents with a holder's date of birth and a word that sounds like one of
-    /// their name. Documents of every release have those tokens.
+    /// The papers of a passport, or else the documents with a holder's date of birth and a word that sounds like a word
+    /// of the holder's name. Documents of every release have those tokens.
     fn holder_list(&self, holder: &Person) -> Option<List> {
         if let Some(passport) = &holder.document {
             return Some(List::papers(vec![self.records.passport_token(&passport.number)], usize::MAX));

@@ -138,7 +138,7 @@ impl ImageService {
         admitted: &Admitted,
         request: message::AttachImageRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let own = request_id(&request.request_id)?;
+        let change_id = request_id(&request.request_id)?;
         let (ref admitted, StoredRecord { header: record, .. }) =
             self.parent_to_change(admitted, &request.record).await?;
         // Wait for the feature level: a replica of an earlier release would refuse this command while the others apply
@@ -172,9 +172,9 @@ impl ImageService {
         let draft = self.records.encrypt(heading, &image)?;
         let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &content);
         let content = content.map_err(|error| unopened("a new image", &error))?;
-        let event = self.writer.change_event(admitted, ATTACH.kind, own)?;
+        let event = self.writer.change_event(admitted, ATTACH.kind, change_id)?;
         let command = Command::AttachImage(AttachImage { record: record.id, draft, content, event });
-        change_answer(self.writer.propose_about(id, admitted, own, command).await?, warnings)
+        change_answer(self.writer.propose_about(id, admitted, change_id, command).await?, warnings)
     }
 
     /// JPEG 2000 is stored as PNG, which browsers and released clients can show.
@@ -197,10 +197,10 @@ impl ImageService {
         admitted: &Admitted,
         request: message::DetachImageRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let own = request_id(&request.request_id)?;
+        let change_id = request_id(&request.request_id)?;
         let (ref admitted, record) = self.parent_to_change(admitted, &request.record).await?;
         let (image, _) = self.image_of(&record.header, &request.image).await?;
-        self.detach_from(admitted, DETACH, own, &record, image).await
+        self.detach_from(admitted, DETACH, change_id, &record, image).await
     }
 
     /// Detaches an image or biometric reference from a record that the caller may change.
@@ -208,7 +208,7 @@ impl ImageService {
         &self,
         admitted: &Admitted,
         call: Call,
-        own: RequestId,
+        change_id: RequestId,
         record: &StoredRecord,
         RecordHeader { id, state, dataset, .. }: RecordHeader,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
@@ -219,9 +219,9 @@ impl ImageService {
             }
             held(record).map_or(Ok(()), Err)?;
         }
-        let event = self.writer.change_event(admitted, call.kind, own)?;
+        let event = self.writer.change_event(admitted, call.kind, change_id)?;
         let remove = RemoveRecord { dataset, id, expected_version: None, event };
-        let outcome = self.writer.propose_about(id, admitted, own, Command::RemoveRecord(remove)).await?;
+        let outcome = self.writer.propose_about(id, admitted, change_id, Command::RemoveRecord(remove)).await?;
         change_answer(outcome, Vec::new())
     }
 

@@ -181,7 +181,7 @@ impl ManifestReader {
             let found = bare(MatchState::Unknown).filter(|_| self.has_lane_manifests(admitted));
             return Announced { found, ..Announced::default() };
         };
-        let (own, failure) = match entries.is_empty() {
+        let (matching, failure) = match entries.is_empty() {
             true => (Vec::new(), None),
             false => {
                 self.entries_among(admitted, &person_of(presented), entries, Trip { at: admitted.at, mode, conveyance })
@@ -190,11 +190,11 @@ impl ManifestReader {
         let has_gap = failure.is_some();
         // Check every current entry: the meeting may be on the booking, or on a flight that the traveller has changed
         // from.
-        let mut meetings = Vec::from_iter(own.iter().filter_map(meeting_instruction).take(MEETINGS_MAX));
+        let mut meetings = Vec::from_iter(matching.iter().filter_map(meeting_instruction).take(MEETINGS_MAX));
         if !meetings.is_empty() && self.as_lane_officer(admitted).is_none() {
             meetings.clear();
         }
-        let Some(Opened { header, body: entry }) = own.into_iter().next() else {
+        let Some(Opened { header, body: entry }) = matching.into_iter().next() else {
             let found = bare(if *is_complete && !has_gap { MatchState::NotListed } else { MatchState::Unknown });
             return Announced { found, has_gap, ..Announced::default() };
         };
@@ -241,18 +241,18 @@ impl ManifestReader {
         let person = Person::of(crossing);
         let (List { tokens, mut after, .. }, mut entries) = (self.list_of(&person, at), Vec::new());
         for _ in 0..=FURTHER_ROUNDS_MAX {
-            let mut places = self.store.timeline(&tokens, after, FURTHER_READ).await?;
-            places.retain(|place| may_be_current(place.at, at));
-            let wanted = Vec::from_iter(places.iter().map(|place| (APIS, place.id, None)));
+            let mut positions = self.store.timeline(&tokens, after, FURTHER_READ).await?;
+            positions.retain(|position| may_be_current(position.at, at));
+            let wanted = Vec::from_iter(positions.iter().map(|position| (APIS, position.id, None)));
             entries.extend(self.store.get_many(&wanted).await?.into_iter().flatten());
-            if places.len() < FURTHER_READ {
+            if positions.len() < FURTHER_READ {
                 break;
             }
-            after = places.last().copied();
+            after = positions.last().copied();
         }
-        let (own, failure) =
+        let (matching, failure) =
             self.entries_among(&reader, &person, &entries, Trip { at, mode: crossing.mode, conveyance });
-        match own.first() {
+        match matching.first() {
             Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => {
                 Ok(Some(self.carrier_data(entry).await?))
             }

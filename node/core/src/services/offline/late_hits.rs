@@ -88,9 +88,9 @@ pub async fn tracked(logs: &Logs, ways: &[FoundBy], now: UnixMillis) -> Result<V
     let ranges = logs.within(Some(now.before(TRACKED_MS)), None).await?;
     let (mut reading, mut ids) = (logs.read(ways, ranges, Order::NewestFirst), Vec::new());
     while ids.len() < LIST_LOOKED_AT_MAX {
-        let Some(met) = reading.next().await? else { break };
-        let unreadable = |error| ApiError::Internal(format!("audit leaf {}: {error}", met.index));
-        ids.push(to_hex(&met.stored.open(met.index).map_err(unreadable)?.header.id));
+        let Some(merged) = reading.next().await? else { break };
+        let unreadable = |error| ApiError::Internal(format!("audit leaf {}: {error}", merged.index));
+        ids.push(to_hex(&merged.stored.open(merged.index).map_err(unreadable)?.header.id));
     }
     Ok(ids)
 }

@@ -189,20 +189,20 @@ impl OfflineDecisions {
                 consume_budget().await;
             }
         }
-        let (mut calls, mut is_cut) = (Vec::new(), false);
+        let (mut calls, mut is_incomplete) = (Vec::new(), false);
         for log in self.lane_logs() {
             let query = PendingDecisions { token, limit, bytes: bytes_max(log) };
             calls.push(reach.within(query_log(log, admitted.on_island, query)));
         }
         for answer in join_all(calls).await {
             let (leaves, more) = if reach.is_sharded() { answer.unwrap_or((Vec::new(), true)) } else { answer? };
-            is_cut |= more;
+            is_incomplete |= more;
             for (leaf, stored) in leaves {
                 found.push(self.pending_in(leaf, &stored)?);
                 consume_budget().await;
             }
         }
-        Ok((found, is_cut))
+        Ok((found, is_incomplete))
     }
 
     /// The decision in a leaf of a log that this node leads.
@@ -234,8 +234,8 @@ impl OfflineDecisions {
 }
 
 /// Reads an audit log, without waiting for a remote one that is known to be out of reach.
-pub async fn query_log<Q: Query>(log: &Group, is_alone: bool, query: Q) -> Result<Q::Output, ApiError> {
-    let is_heard = if is_alone { log.silence().is_some_and(|silence| silence < ISLAND_AFTER) } else { is_up(log) };
+pub async fn query_log<Q: Query>(log: &Group, on_island: bool, query: Q) -> Result<Q::Output, ApiError> {
+    let is_heard = if on_island { log.silence().is_some_and(|silence| silence < ISLAND_AFTER) } else { is_up(log) };
     if log.is_mirror() && !is_heard {
         return Err(out_of_reach(log.id()));
     }

@@ -69,7 +69,7 @@ rpcs! { override_approvals_server::OverrideApprovals for OverrideService, |servi
         => service.approve_override(admitted, it).await;
 } }
 
-const WAITS: &str = "this may be the listed person, so the override waits until a supervisor of the lookout's agency \
+const AWAITS_APPROVAL: &str = "this may be the listed person, so the override waits until a supervisor of the lookout's agency \
                      approves it; until then it clears only a traveller who shows a plainly different date of birth";
 
 impl OverrideService {
@@ -122,7 +122,7 @@ impl OverrideService {
             if waits { Later::SubmitOverride(Box::new(record)).into() } else { Command::RecordOverride(record) };
         match self.writer.propose_about(lookout, admitted, id, command).await? {
             Outcome::Refused(refusal) => Err(refusal.into()),
-            outcome => Ok((outcome.clone(), if_waiting(&outcome, "birth_date", WAITS))),
+            outcome => Ok((outcome.clone(), if_waiting(&outcome, "birth_date", AWAITS_APPROVAL))),
         }
     }
 
@@ -134,9 +134,9 @@ impl OverrideService {
         let (request_id, lookout) = (request_id(&request.request_id)?, lookout_id(&request.lookout)?);
         let id = request.id.parse::<OverrideId>().map_err(|error| Invalid::new("id", error.reason))?;
         let store = self.shards.fresh(admitted, lookout).await?;
-        let (there, record) = (store.overrides(DATASET, lookout).await?, store.get(DATASET, lookout).await?);
+        let (stored_overrides, record) = (store.overrides(DATASET, lookout).await?, store.get(DATASET, lookout).await?);
         let record = require_visible(&admitted.visibility, record)?;
-        let stored = there.iter().find(|it| it.header.id == id).ok_or(ApiError::NoRecord)?;
+        let stored = stored_overrides.iter().find(|it| it.header.id == id).ok_or(ApiError::NoRecord)?;
         let header = &record.get().header;
         // The lookout's creator may approve the override, but the user who recorded the override may not.
         let object = Object { creator: stored.header.recorded.by.clone(), ..Object::of(header) };
@@ -173,10 +173,10 @@ impl OverrideService {
     ) -> Result<Released<message::ListOverridesResponse>, ApiError> {
         let lookout = lookout_id(&request.lookout)?;
         let store = self.shards.fresh(admitted, lookout).await?;
-        let (there, record) = (store.overrides(DATASET, lookout).await?, store.get(DATASET, lookout).await?);
+        let (stored_overrides, record) = (store.overrides(DATASET, lookout).await?, store.get(DATASET, lookout).await?);
         let record = require_visible(&admitted.visibility, record)?;
         self.reader.readable(admitted, &record)?;
-        let opened = self.records.open(record.get())?;
+        let listed = self.records.open(record.get())?;
         let result = |stored: &StoredOverride| ResultRef {
             id: stored.header.id.0,
             version: stored.header.version(),
@@ -185,9 +185,9 @@ impl OverrideService {
             minimal: false,
         };
         let beside = Beside::of(vec![lookout], Vec::new());
-        let payload = EventPayload { results: there.iter().map(result).collect(), beside, ..admitted.payload() };
+        let payload = EventPayload { results: stored_overrides.iter().map(result).collect(), beside, ..admitted.payload() };
         let messages: Result<Vec<_>, _> =
-            there.iter().map(|stored| self.override_message(stored, &opened, admitted.at)).collect();
+            stored_overrides.iter().map(|stored| self.override_message(stored, &listed, admitted.at)).collect();
         let body = message::ListOverridesResponse { overrides: messages?, audit: None };
         let answer = Unreleased::new(body, None, admitted.event(LIST.kind), payload);
         self.requests.release(admitted, answer).await

@@ -40,14 +40,14 @@ const UNREADABLE: &str = "unreadable";
 
 /// The finding for an event that could not be checked in full. `leaf` is None if even the event's leaf cannot be
 /// decoded.
-fn unreadable(met: &MergedLeaf, leaf: Option<&Leaf>, recorded: UnixMillis) -> message::Finding {
+fn unreadable(merged: &MergedLeaf, leaf: Option<&Leaf>, recorded: UnixMillis) -> message::Finding {
     let header = leaf.map(|leaf| &leaf.header);
     message::Finding {
         rule: UNREADABLE.into(),
         user: header.map(|it| it.user.clone()).unwrap_or_default(),
-        group: told(met.group),
-        index: met.index,
-        receipt: Receipt(met.stored.hash()).to_string(),
+        group: told(merged.group),
+        index: merged.index,
+        receipt: Receipt(merged.stored.hash()).to_string(),
         recorded_at: recorded.rfc3339(),
         kind: header.and_then(|it| it.kind()).map(|kind| kind.to_string()).unwrap_or_default(),
         port: header.map(|it| it.port.clone()).unwrap_or_default(),
@@ -109,27 +109,27 @@ impl Scan {
         let logs = step.logs;
         let mut reading = logs.read(&[], unread, Order::OldestFirst);
         loop {
-            let places = reading.places();
-            let Some(met) = reading.next().await? else { return Ok(true) };
-            if step.is_over() || self.found.len() >= FOUND_MAX || !self.examine(step, &met, &places).await? {
+            let positions = reading.places();
+            let Some(merged) = reading.next().await? else { return Ok(true) };
+            if step.is_over() || self.found.len() >= FOUND_MAX || !self.examine(step, &merged, &positions).await? {
                 return Ok(false);
             }
             step.events += 1;
-            let position = Position { next: met.index + 1, at: step.service.gate.now() };
-            self.cursor.logs.insert(met.group.to_string(), position);
+            let position = Position { next: merged.index + 1, at: step.service.gate.now() };
+            self.cursor.logs.insert(merged.group.to_string(), position);
             self.has_moved = true;
         }
     }
 
     /// Applies the rules to one event. Returns false if the step ended before the user's earlier events were read.
-    /// `places` has the position in each log just before this event.
-    async fn examine(&mut self, step: &mut Step<'_>, met: &MergedLeaf, places: &[u64]) -> Result<bool, ApiError> {
+    /// `positions` has the position in each log just before this event.
+    async fn examine(&mut self, step: &mut Step<'_>, merged: &MergedLeaf, positions: &[u64]) -> Result<bool, ApiError> {
         let (service, rules) = (step.service, step.rules);
-        let opened = unless_damaged(step.gatherer.open(met.index, &met.stored))?;
-        let mut is_whole = opened.is_some();
-        let Some(mut evidence) = opened.or_else(|| Evidence::without_payload(&met.stored)) else {
+        let decrypted = unless_damaged(step.gatherer.open(merged.index, &merged.stored))?;
+        let mut is_fully_checked = decrypted.is_some();
+        let Some(mut evidence) = decrypted.or_else(|| Evidence::without_payload(&merged.stored)) else {
             let now = service.gate.now();
-            self.found.extend(step.to_queue(now, vec![unreadable(met, None, now)], &mut Watched::default()));
+            self.found.extend(step.to_queue(now, vec![unreadable(merged, None, now)], &mut Watched::default()));
             return Ok(true);
         };
         let Ok(user) = UserId::new(&evidence.leaf.header.user) else { return Ok(true) };
@@ -139,26 +139,26 @@ impl Scan {
         let (recorded, mut context) = (UnixMillis(evidence.leaf.recorded_ms), Vec::new());
         if !self.users.all.contains_key(&user) {
             let periods = step.logs.within(Some(rules.looks_back_to(recorded)), None).await?;
-            context.extend(periods.iter().zip(places).map(|(period, place)| period.start.min(*place)..*place));
+            context.extend(periods.iter().zip(positions).map(|(period, position)| period.start.min(*position)..*position));
         }
         let watched = self.users.all.entry(user).or_default();
         watched.context.extend(context);
         watched.seen = recorded;
-        if !step.recall(&profile.user, watched).await? {
+        if !step.read_earlier_events(&profile.user, watched).await? {
             return Ok(false);
         }
         step.gatherer.add_others(&mut evidence, rules).await?;
-        is_whole &= unless_damaged(step.gatherer.add_subject(&mut evidence).await)?.is_some();
+        is_fully_checked &= unless_damaged(step.gatherer.add_subject(&mut evidence).await)?.is_some();
         if unless_damaged(step.prepare_circle(&profile, &evidence))?.is_none() {
             // A colleague's damaged account must not switch off the rules about the user and their relations.
-            let own = unless_damaged(step.circles.without_colleagues(&profile))?;
-            (step.circle, step.last, is_whole) = (own.unwrap_or_default(), None, false);
+            let reduced_circle = unless_damaged(step.circles.without_colleagues(&profile))?;
+            (step.circle, step.last, is_fully_checked) = (reduced_circle.unwrap_or_default(), None, false);
         }
         let mut watch = Watch::resume(rules, &step.circle.near, take(&mut watched.memory));
         let findings = evidence.findings(&mut watch, &step.circle, rules, &service.tables);
         watched.memory = watch.into_memory();
-        let mut findings = Vec::from_iter(findings.into_iter().map(|it| finding_message(met.group, it)));
-        findings.extend((!is_whole).then(|| unreadable(met, Some(&evidence.leaf), recorded)));
+        let mut findings = Vec::from_iter(findings.into_iter().map(|it| finding_message(merged.group, it)));
+        findings.extend((!is_fully_checked).then(|| unreadable(merged, Some(&evidence.leaf), recorded)));
         self.found.extend(step.to_queue(recorded, findings, watched));
         Ok(true)
     }
@@ -171,7 +171,7 @@ impl Step<'_> {
     }
 
     /// Passes a user's earlier events to the rules. Returns whether none is left.
-    async fn recall(&mut self, user: &UserId, watched: &mut Watched) -> Result<bool, ApiError> {
+    async fn read_earlier_events(&mut self, user: &UserId, watched: &mut Watched) -> Result<bool, ApiError> {
         if watched.context.is_empty() {
             return Ok(true);
         }
@@ -181,8 +181,8 @@ impl Step<'_> {
             if self.is_over() {
                 return Ok(false);
             }
-            let opened = unless_damaged(self.gatherer.open(index, &stored))?;
-            if let Some(mut evidence) = opened.filter(|it| !it.is_of_system()) {
+            let decrypted = unless_damaged(self.gatherer.open(index, &stored))?;
+            if let Some(mut evidence) = decrypted.filter(|it| !it.is_of_system()) {
                 self.gatherer.add_others(&mut evidence, rules).await?;
                 let mut watch = Watch::resume(rules, &[], take(&mut watched.memory));
                 watch.pass(&evidence.event());

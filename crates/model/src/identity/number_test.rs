@@ -40,7 +40,7 @@ fn numbers_match_regardless_of_formatting() {
 
 #[test]
 fn a_plate_with_a_colon_separated_state_matches_the_bare_plate() {
-    for (text, taken) in [
+    for (text, expected) in [
         ("MX:ABC1234", "MEX ABC1234"),
         ("ABC 1234:TX", "TX ABC 1234"),
         ("Mexico:ABC1234", "MEX ABC1234"),
@@ -49,14 +49,14 @@ fn a_plate_with_a_colon_separated_state_matches_the_bare_plate() {
         ("a:b", "a:b"),
         (":", ":"),
     ] {
-        assert_eq!(plate_with_state(text), taken, "{text}");
+        assert_eq!(plate_with_state(text), expected, "{text}");
     }
     assert!(share_key(&queried_plate(&plate_with_state("MX:ABC1234")), &queried_plate("abc-1234")));
 }
 
 #[test]
 fn a_look_alike_match_reports_the_differing_characters() {
-    let alike = |queried: &str, held: &str| document(queried).likeness(&document(held));
+    let alike = |queried: &str, listed: &str| document(queried).likeness(&document(listed));
     assert_eq!(alike("P-1234567", "p1234567"), Some(Likeness::Same));
     assert_eq!(alike("PO12OO7", "P012007"), Some(Likeness::Alike(vec![('O', '0')])));
     assert_eq!(alike("SI2345B", "S123458"), Some(Likeness::Alike(vec![('B', '8'), ('I', '1')])));
@@ -65,9 +65,9 @@ fn a_look_alike_match_reports_the_differing_characters() {
         queried_plate("A123BC77").likeness(&queried_plate("А123ВС77")),
         Some(Likeness::Alike(vec![('A', 'А'), ('B', 'В'), ('C', 'С')]))
     );
-    for (queried, held) in [("P1234567", "P1234568"), ("1234567", "7234567"), ("P1234567", "P123456")] {
-        assert_eq!(alike(queried, held), None, "{queried} {held}");
-        assert!(!share_key(&document(queried), &document(held)));
+    for (queried, listed) in [("P1234567", "P1234568"), ("1234567", "7234567"), ("P1234567", "P123456")] {
+        assert_eq!(alike(queried, listed), None, "{queried} {listed}");
+        assert!(!share_key(&document(queried), &document(listed)));
     }
 }
 
@@ -82,7 +82,7 @@ fn a_short_number_matches_only_itself() {
 
 #[test]
 fn a_plate_matches_with_and_without_its_state() {
-    let held = Number::plate("ABC 1234", Some("TX"));
+    let listed = Number::plate("ABC 1234", Some("TX"));
     for (text, likeness) in [
         ("abc1234", Likeness::Same),
         ("TX ABC1234", Likeness::SameState),
@@ -94,22 +94,22 @@ fn a_plate_matches_with_and_without_its_state() {
         ("TX A8C1234", Likeness::Alike(vec![('8', 'B')])),
     ] {
         let queried = queried_plate(text);
-        assert!(share_key(&queried, &held), "{text}");
-        assert_eq!(queried.likeness(&held), Some(likeness), "{text}");
+        assert!(share_key(&queried, &listed), "{text}");
+        assert_eq!(queried.likeness(&listed), Some(likeness), "{text}");
     }
     // The record writes the state into the number, or names none at all.
-    for held in [Number::plate("TX ABC1234", None), Number::plate("TXABC1234", Some("Texas, USA"))] {
-        assert_eq!(queried_plate("ABC1234").likeness(&held), Some(Likeness::StateLeftOut));
-        assert_eq!(queried_plate("ABC1234 TX").likeness(&held), Some(Likeness::SameState));
+    for listed in [Number::plate("TX ABC1234", None), Number::plate("TXABC1234", Some("Texas, USA"))] {
+        assert_eq!(queried_plate("ABC1234").likeness(&listed), Some(Likeness::StateLeftOut));
+        assert_eq!(queried_plate("ABC1234 TX").likeness(&listed), Some(Likeness::SameState));
     }
-    let nowhere = Number::plate("ABC1234", None);
-    assert_eq!(queried_plate("TX ABC1234").likeness(&nowhere), Some(Likeness::StateLeftOut));
+    let without_state = Number::plate("ABC1234", None);
+    assert_eq!(queried_plate("TX ABC1234").likeness(&without_state), Some(Likeness::StateLeftOut));
     assert_eq!(
         queried_plate("TX ABC1234").likeness(&Number::plate("ABC1234", Some("USA"))),
         Some(Likeness::StateLeftOut)
     );
     // A look-alike plate from another state is a different vehicle.
-    assert_eq!(queried_plate("CA A8C1234").likeness(&held), None);
+    assert_eq!(queried_plate("CA A8C1234").likeness(&listed), None);
     assert_eq!(
         queried_plate("MEX ABC1234").likeness(&Number::plate("ABC1234", Some("Mexico"))),
         Some(Likeness::SameState)
@@ -138,9 +138,9 @@ proptest! {
     ) {
         let other = confused(&text, &choices);
         for kind in NumberKind::ALL {
-            let (queried, held) = (Number::new(*kind, &other), Number::new(*kind, &text));
-            prop_assert!(share_key(&queried, &held));
-            let likeness = queried.likeness(&held);
+            let (queried, listed) = (Number::new(*kind, &other), Number::new(*kind, &text));
+            prop_assert!(share_key(&queried, &listed));
+            let likeness = queried.likeness(&listed);
             prop_assert_eq!(likeness == Some(Likeness::Same), text == other);
             prop_assert!(likeness.is_some());
         }
@@ -148,9 +148,9 @@ proptest! {
 
     #[test]
     fn a_number_matches_itself_and_a_numeric_one_matches_nothing_else(
-        text in "[0-9]{1,12}", other in "[0-9]{1,12}", signs in "[ -/.]{0,3}",
+        text in "[0-9]{1,12}", other in "[0-9]{1,12}", separators in "[ -/.]{0,3}",
     ) {
-        let spread = text.chars().map(|c| format!("{c}{signs}")).collect::<String>();
+        let spread = text.chars().map(|c| format!("{c}{separators}")).collect::<String>();
         prop_assert!(share_key(&document(&text), &document(&spread)));
         prop_assert_eq!(share_key(&document(&text), &document(&other)), text == other);
     }
@@ -182,22 +182,22 @@ proptest! {
 
 #[test]
 fn an_inferred_state_does_not_reject_a_match_of_the_whole_text() {
-    let held = Number::plate("AB 12O45", Some("LVA"));
+    let listed = Number::plate("AB 12O45", Some("LVA"));
     let queried = queried_plate("AB 12045");
-    assert!(share_key(&queried, &held));
-    assert_eq!(queried.likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
-    assert_eq!(queried_plate("AB12045").likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
+    assert!(share_key(&queried, &listed));
+    assert_eq!(queried.likeness(&listed), Some(Likeness::Alike(vec![('0', 'O')])));
+    assert_eq!(queried_plate("AB12045").likeness(&listed), Some(Likeness::Alike(vec![('0', 'O')])));
 }
 
 #[test]
 fn a_document_number_is_found_when_either_side_lost_its_leading_zeros() {
     let number = |text| Number::new(NumberKind::Document, text);
-    for (queried, held) in [("8812345", "008812345"), ("008812345", "8812345")] {
-        assert_eq!(number(queried).likeness(&number(held)), Some(Likeness::LeadingZeros));
-        assert!(number(queried).query_keys().iter().any(|key| number(held).keys().contains(key)));
+    for (queried, listed) in [("8812345", "008812345"), ("008812345", "8812345")] {
+        assert_eq!(number(queried).likeness(&number(listed)), Some(Likeness::LeadingZeros));
+        assert!(number(queried).query_keys().iter().any(|key| number(listed).keys().contains(key)));
     }
-    for (queried, held) in [("123", "000123"), ("A812345", "0A812345"), ("08812345", "008812345")] {
-        assert_eq!(number(queried).likeness(&number(held)), None, "{queried}");
+    for (queried, listed) in [("123", "000123"), ("A812345", "0A812345"), ("08812345", "008812345")] {
+        assert_eq!(number(queried).likeness(&number(listed)), None, "{queried}");
     }
 }
 

@@ -32,9 +32,9 @@ impl Ssn {
     /// Parses only the distinctive SSN format: `123-45-6789`, or the same with blanks.
     pub fn read_grouped(text: &str) -> Option<Self> {
         let text = text.trim();
-        let apart = |byte: u8| matches!(byte, b'-' | b' ');
-        let shape = text.len() == 11 && text.bytes().enumerate().all(|(at, byte)| apart(byte) == matches!(at, 3 | 6));
-        Self::read(text).filter(|_| shape)
+        let is_separator = |byte: u8| matches!(byte, b'-' | b' ');
+        let is_grouped = text.len() == 11 && text.bytes().enumerate().all(|(at, byte)| is_separator(byte) == matches!(at, 3 | 6));
+        Self::read(text).filter(|_| is_grouped)
     }
 
     /// The masked form: `***-**-6789`.
@@ -160,7 +160,7 @@ mod tests {
         for (number, part) in
             [("***-**-6789", "is masked"), ("12345678", "nine digits"), ("000-00-0000", "nine digits")]
         {
-            let error = check("documents[0].number", number).expect_err("is none").to_string();
+            let error = check("documents[0].number", number).expect_err("is not an SSN").to_string();
             assert!(error.contains(part) && !error.contains(number), "{error}");
         }
         assert_eq!(check("documents[0].number", "123 45 6789"), Ok(()));

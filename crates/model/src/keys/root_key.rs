@@ -258,29 +258,29 @@ mod tests {
     const FIRST: [u8; 32] = [3; 32];
 
     /// Everything derived from the lasting keys, except the log's signing key.
-    fn made(ring: &Keyring) -> Vec<String> {
+    fn derived_values(ring: &Keyring) -> Vec<String> {
         let (id, text) = (RecordId([9; 16]), || "a".to_string());
-        let mut made = Vec::new();
+        let mut derived_values = Vec::new();
         for kind in [NumberKind::Document, NumberKind::Plate, NumberKind::Registration] {
             for form in [NumberForm::Exact, NumberForm::Alike] {
-                made.push(ring.token(&NumberKey { kind, form, text: "AB1".into() }).to_string());
+                derived_values.push(ring.token(&NumberKey { kind, form, text: "AB1".into() }).to_string());
             }
         }
-        let asked = [Subject::Record(id), Subject::Denied(id), Subject::Name(text()), Subject::Number(text())];
-        made.extend(asked.iter().map(|subject| ring.asked(subject).to_string()));
+        let subjects = [Subject::Record(id), Subject::Denied(id), Subject::Name(text()), Subject::Number(text())];
+        derived_values.extend(subjects.iter().map(|subject| ring.asked(subject).to_string()));
         let ways = [Way::All, Way::Record(id), Way::Agency(text()), Way::Component(text()), Way::Event(id.0)];
-        made.extend(ways.iter().map(|way| ring.disclosed(way).to_string()));
-        made.extend([ring.content(b"a"), ring.check(), ring.position(b"a")].map(|token| token.to_string()));
-        made.push(format!("{:08x}", ring.shown(id).0));
-        made.push(to_hex(&ring.pepper(&Password::new("password", "teal").expect("short"))));
+        derived_values.extend(ways.iter().map(|way| ring.disclosed(way).to_string()));
+        derived_values.extend([ring.content(b"a"), ring.check(), ring.position(b"a")].map(|token| token.to_string()));
+        derived_values.push(format!("{:08x}", ring.shown(id).0));
+        derived_values.push(to_hex(&ring.pepper(&Password::new("password", "teal").expect("short"))));
         let user = UserId::new("officer").expect("code");
-        made.extend(["salt", "codes"].map(|purpose| to_hex(&ring.drawn(purpose, &user, RequestId([7; 16])))));
-        made
+        derived_values.extend(["salt", "codes"].map(|purpose| to_hex(&ring.drawn(purpose, &user, RequestId([7; 16])))));
+        derived_values
     }
 
     /// These values must never change. With different tokens no stored data is found, and with a different pepper
     /// nobody can log on.
-    const MADE: &[&str] = &[
+    const DERIVED_VALUES: &[&str] = &[
         "d3712b4c866eed0c26bc9ee7b7b75df9",
         "d1ce282c1e034c1702b764c4d7b0bab6",
         "ea99cdb3bd0015d9fddf19ede9498624",
@@ -306,13 +306,13 @@ mod tests {
     ];
     const LOG_SEED: &str = "5f6a76cdbabf9f9b9db386255e01a3674611015fa984725b6e3a0848885575b5";
 
-    fn written(keys: &RootKeys) -> RootKeys {
+    fn round_trip(keys: &RootKeys) -> RootKeys {
         let beside = keys.beside().expect("writes").expect("more than a first key");
         RootKeys::read(keys.newest(), **keys.key(), &beside).expect("reads")
     }
 
     #[test]
-    fn the_fixture_of_what_a_file_holds_beside_its_key_is_read() {
+    fn the_fixture_of_a_key_files_other_keys_is_decoded() {
         crate::base::codec::fixtures::<Beside>(include_str!("../../../../formats/stored.txt")).expect("reads");
     }
 
@@ -325,15 +325,15 @@ mod tests {
         let seed = from_hex(LOG_SEED).and_then(|seed| <[u8; 32]>::try_from(seed).ok()).expect("32 bytes");
         let log = SignerKey::new("origin", SignatureKind::Log, &seed).expect("a name").verifier();
         let others = [second.clone(), second.alone(), third.clone(), third.alone()];
-        let others = others.iter().flat_map(|keys| [keys.clone(), written(keys)]);
+        let others = others.iter().flat_map(|keys| [keys.clone(), round_trip(keys)]);
         for keys in std::iter::once(first.clone()).chain(others) {
             let ring = Keyring::of(keys.clone());
-            assert_eq!(made(&ring), MADE, "{keys:?}");
+            assert_eq!(derived_values(&ring), DERIVED_VALUES, "{keys:?}");
             assert_eq!(ring.log_key("origin").expect("a name").verifier(), log, "{keys:?}");
             // Keys for future purposes are also stable.
             assert_eq!(keys.lasting("portcullis/new"), first.lasting("portcullis/new"));
         }
-        assert_ne!(made(&Keyring::of(RootKeys::first([4; 32]))), MADE);
+        assert_ne!(derived_values(&Keyring::of(RootKeys::first([4; 32]))), DERIVED_VALUES);
     }
 
     #[test]
@@ -342,11 +342,11 @@ mod tests {
         let (event, account) = (Scope::Event([1; 16]), Scope::Account(RecordId([1; 16])));
         let seal = |scope| Keyring::of(first.clone()).seal(scope, [1; 12], b"body").expect("seals");
         let both = first.followed_by([4; 32]).expect("a second");
-        for (keys, opens) in [(both.clone(), true), (both.alone(), false), (written(&both.alone()), false)] {
+        for (keys, can_decrypt) in [(both.clone(), true), (both.alone(), false), (round_trip(&both.alone()), false)] {
             let ring = Keyring::of(keys);
             assert_eq!(ring.open(event, &seal(event)).expect("opens"), b"body");
-            let opened = ring.open(account, &seal(account));
-            assert_eq!(opened, if opens { Ok(b"body".to_vec()) } else { Err(SealError::UnknownKey(1)) });
+            let decrypted = ring.open(account, &seal(account));
+            assert_eq!(decrypted, if can_decrypt { Ok(b"body".to_vec()) } else { Err(SealError::UnknownKey(1)) });
         }
         assert_eq!((both.ids().collect::<Vec<_>>(), both.alone().ids().collect::<Vec<_>>()), (vec![1, 2], vec![2]));
         assert_eq!(both.marks()[0], first.marks()[0]);
@@ -363,8 +363,8 @@ mod tests {
         assert_eq!(read(2, [4; 32], &beside), Ok(keys.marks()));
         assert_eq!(read(2, [5; 32], &beside), Err(RootKeysError::Sealed(SealError::Broken)));
         assert_eq!(read(3, [4; 32], &beside), Err(RootKeysError::Sealed(SealError::UnknownKey(2))));
-        let cut = read(2, [4; 32], &beside[..beside.len() - 1]);
-        assert!(matches!(cut, Err(RootKeysError::Stored(_))), "{cut:?}");
+        let truncated = read(2, [4; 32], &beside[..beside.len() - 1]);
+        assert!(matches!(truncated, Err(RootKeysError::Stored(_))), "{truncated:?}");
     }
 
     #[test]

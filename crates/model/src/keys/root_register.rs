@@ -109,10 +109,10 @@ impl RootRegister {
             return Some(RootFault::Outdated { in_force: self.in_force, newest });
         }
         let has = |id: u32| held.iter().find(|mark| mark.id == id);
-        if let (Some((check, _)), Some(own)) = (self.replaced, has(self.in_force))
-            && own.check != check
+        if let (Some((check, _)), Some(local)) = (self.replaced, has(self.in_force))
+            && local.check != check
         {
-            return Some(RootFault::Other(own.id));
+            return Some(RootFault::Other(local.id));
         }
         (self.oldest..=self.in_force).find(|id| has(*id).is_none()).map(RootFault::Missing)
     }
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_are_left_until_each_is_clear_and_the_audit_log_never_is() {
+    fn key_rotation_waits_for_each_group_except_the_audit_groups() {
         let cluster = ClusterInfo { cluster: crate::base::ids::ClusterId([1; 16]), records_groups: 2, audit_groups: 1 };
         let mut register = RootRegister::default();
         assert_eq!(register.left(&cluster), []);

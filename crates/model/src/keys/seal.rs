@@ -328,7 +328,7 @@ impl Keyring {
         cipher.decrypt(&Nonce::from(sealed.nonce), payload).map_err(|_| SealError::Broken)
     }
 
-    /// Opens an event from before a restore, whose key has another id in this keyring. Each audit key is tried.
+    /// Decrypts an event from before a restore, whose key has another id in this keyring. Each audit key is tried.
     #[doc(hidden)]
     pub fn open_renumbered(&self, event: [u8; 16], sealed: &Sealed) -> Option<Vec<u8>> {
         let scope = Scope::Event(event).bound_to();
@@ -390,7 +390,7 @@ impl Keyring {
         tally::marked(self.keyed("portcullis/tally", tally::facts(crossing, owner).as_bytes()))
     }
 
-    /// The mark that represents a record in quota counts.
+    /// The 32-bit keyed digest that represents a record in quota counts.
     pub fn shown(&self, record: RecordId) -> Mark {
         let [first, second, third, fourth, ..] = self.keyed("portcullis/shown", &record.0).0;
         Mark(u32::from_be_bytes([first, second, third, fourth]))
@@ -474,10 +474,10 @@ mod tests {
 
     #[test]
     fn bindings_keep_the_bytes_of_stored_bodies() {
-        let (id, own) = (RecordId([7; 16]), OverrideId([8; 16]));
+        let (id, override_id) = (RecordId([7; 16]), OverrideId([8; 16]));
         let cases: [(Scope, &[u8], Vec<u8>); 4] = [
             (Scope::Record(Dataset::Bci, id), b"portcullis/seal/record/4", vec![7; 16]),
-            (Scope::Override(Dataset::Tecs, id, own), b"portcullis/seal/override/1", [id.0, own.0].concat()),
+            (Scope::Override(Dataset::Tecs, id, override_id), b"portcullis/seal/override/1", [id.0, override_id.0].concat()),
             (Scope::Event([9; 16]), b"portcullis/seal/event", vec![9; 16]),
             (Scope::Backup, b"portcullis/seal/backup", Vec::new()),
         ];
@@ -489,7 +489,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_body_opens_for_its_record_only(plain: Vec<u8>, nonce: [u8; 12], id: [u8; 16], other: [u8; 16], flip in 1u8.., at: usize) {
+        fn a_body_decrypts_only_for_its_record(plain: Vec<u8>, nonce: [u8; 12], id: [u8; 16], other: [u8; 16], flip in 1u8.., at: usize) {
             prop_assume!(id != other);
             let scope = Scope::Record(Dataset::Tecs, RecordId(id));
             let sealed = ring().seal(scope, nonce, &plain).expect("seals");
@@ -497,7 +497,7 @@ mod tests {
             prop_assert!(ring().open(Scope::Record(Dataset::Tecs, RecordId(other)), &sealed).is_err());
             prop_assert!(ring().open(Scope::Record(Dataset::Apis, RecordId(id)), &sealed).is_err());
             prop_assert!(ring().open(Scope::Event(id), &sealed).is_err());
-            let of = |record, own| Scope::Override(Dataset::Tecs, RecordId(record), OverrideId(own));
+            let of = |record, override_id| Scope::Override(Dataset::Tecs, RecordId(record), OverrideId(override_id));
             prop_assert!(ring().open(of(id, id), &sealed).is_err());
             let override_ = ring().seal(of(id, other), nonce, &plain).expect("seals");
             prop_assert_eq!(ring().open(of(id, other), &override_).expect("opens"), plain);
@@ -534,7 +534,7 @@ mod tests {
             let old = before.seal_in(tecs, scope, nonce, &plain).expect("seals");
             let new = after.seal_in(tecs, scope, nonce, &plain).expect("seals");
             prop_assert_eq!((old.key, new.key, after.bucket(18)), (16, 18, Some(tecs)));
-            prop_assert_eq!(&after.open(scope, &old).expect("opens"), &plain, "what was sealed before");
+            prop_assert_eq!(&after.open(scope, &old).expect("opens"), &plain, "the older key still decrypts");
             prop_assert_eq!(&after.open(scope, &new).expect("opens"), &plain);
             prop_assert_eq!(before.open(scope, &new), Err(SealError::UnknownKey(18)));
             prop_assert!(after.open(Scope::Record(Dataset::Tecs, RecordId(other)), &new).is_err());
@@ -561,7 +561,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_opens_under_a_renumbered_audit_key_and_under_no_other() {
+    fn an_event_decrypts_under_a_renumbered_audit_key_and_under_no_other() {
         let (audit, event) = (bucket(KeySet::Audit, 1), [1; 16]);
         let before = ring().with([&data_key(&ring(), 16, audit, 1)]).expect("opens");
         let sealed = before.seal_in(audit, Scope::Event(event), [2; 12], b"terms").expect("seals");

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_told_from_other_remarks() {
+    fn addresses_are_separated_from_other_remarks() {
         let remarks = format!("Email Address: a@b.example; {}; {}", note("Unit 4; Quill Road"), note("Colón"));
         assert_eq!(Vec::from_iter(in_remarks(&remarks)), ["Unit 4, Quill Road", "Colón"]);
         assert_eq!(other_remarks(&remarks), "Email Address: a@b.example");

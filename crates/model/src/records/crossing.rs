@@ -142,9 +142,9 @@ fn plate(number: &str) -> Number {
 }
 
 /// Whether two plates belong to the same vehicle. The same number in another state is a different vehicle.
-pub fn is_same_plate(queried: &str, held: &str) -> bool {
+pub fn is_same_plate(queried: &str, recorded: &str) -> bool {
     // A vehicle and its trailer are recorded together.
-    let mut each = held.split(';').filter_map(|held| plate(queried).likeness(&plate(held)));
+    let mut each = recorded.split(';').filter_map(|recorded| plate(queried).likeness(&plate(recorded)));
     each.any(|likeness| matches!(likeness, Likeness::Same | Likeness::SameState | Likeness::StateLeftOut))
 }
 
@@ -241,32 +241,32 @@ impl Wanted {
         let Self { document: None, plate: None, person: Some((name, born)), port: None, encounter: None } = self else {
             return false;
         };
-        crossing.birth_date == Some(*born) && crossing.name.as_deref().is_some_and(|held| is_one_name(name, held))
+        crossing.birth_date == Some(*born) && crossing.name.as_deref().is_some_and(|recorded| is_one_name(name, recorded))
     }
 
     /// Whether a crossing, as shown to the caller, matches the filter.
     pub fn is(&self, crossing: &Crossing) -> bool {
         let Self { document, plate, person, port, encounter } = self;
         let of_document = |queried: &str| {
-            let held = crossing.document.as_ref();
+            let recorded = crossing.document.as_ref();
             let parsed = written::document(queried).ok();
             let (number, issuer) = parsed.as_ref().map_or((queried, None), |it| (it.number, it.country));
             let as_licence = parsed.as_ref().and_then(LicenceKind::of_written);
             let kind = as_licence.map(|it| it.to_string()).or_else(|| Some(parsed.as_ref()?.kind?.to_string()));
             let issuer = as_licence.and_then(LicenceKind::country).or(issuer);
-            held.is_some_and(|held| {
-                normalise_number(&held.number) == normalise_number(number)
-                    && !licence::are_different(kind.as_deref(), held.kind.as_deref())
+            recorded.is_some_and(|recorded| {
+                normalise_number(&recorded.number) == normalise_number(number)
+                    && !licence::are_different(kind.as_deref(), recorded.kind.as_deref())
                     && issuer
-                        .zip(held.country.as_deref())
+                        .zip(recorded.country.as_deref())
                         .is_none_or(|(one, other)| country::may_be_one_issuer(one, other))
             })
         };
-        let of_plate = |queried: &str| crossing.plate.as_deref().is_some_and(|held| is_same_plate(queried, held));
+        let of_plate = |queried: &str| crossing.plate.as_deref().is_some_and(|recorded| is_same_plate(queried, recorded));
         let of_person = |(name, birth_date): &(String, BirthDate)| {
             let way = Way::person(name, *birth_date);
-            let held = crossing.name.as_deref().zip(crossing.birth_date);
-            way.is_some() && way == held.and_then(|(name, date)| Way::person(name, date))
+            let recorded = crossing.name.as_deref().zip(crossing.birth_date);
+            way.is_some() && way == recorded.and_then(|(name, date)| Way::person(name, date))
         };
         document.as_deref().is_none_or(of_document)
             && plate.as_deref().is_none_or(of_plate)

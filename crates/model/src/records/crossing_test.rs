@@ -76,11 +76,11 @@ fn r19_primary_only_documents_are_neither_shown_nor_confirmed_elsewhere() {
         let document = DocumentUsed { number: "E1234567".into(), kind: Some(kind.into()), country: Some("USA".into()) };
         Crossing { document: Some(document), ..crossing() }
     };
-    let asked = Wanted { document: Some("E1234567".into()), ..Wanted::default() };
+    let filter = Wanted { document: Some("E1234567".into()), ..Wanted::default() };
     for kind in TravelDocumentKind::ALL.iter().map(|kind| kind.code()) {
         let shown = with(kind).without_enhanced_document();
-        assert_eq!((asked.is(&shown), shown.document.is_some()), (!is_enhanced(kind), !is_enhanced(kind)), "{kind}");
-        assert!(asked.is(&with(kind)), "at primary");
+        assert_eq!((filter.is(&shown), shown.document.is_some()), (!is_enhanced(kind), !is_enhanced(kind)), "{kind}");
+        assert!(filter.is(&with(kind)), "at primary");
         assert_eq!(shown.name, crossing().name, "the crossing itself is shown");
     }
     assert!(is_enhanced("enhanced-licence") && is_enhanced("tribal-card") && !is_enhanced("passport"));

@@ -400,7 +400,7 @@ impl Action<'_> {
             }
             Self::ConfirmInterface(declaration) => {
                 let done = declare::put_as(view, actor, declaration, 1)?;
-                // If the first person's declaration no longer counts, `put_as` stores a new one instead of approving.
+                // If the first person's step no longer counts, the rule stores a new proposal instead of approving.
                 match done.changed.change {
                     Some(ChangeKind::Approved) => Ok(done),
                     _ => Err(rejected(RefusalCode::SecondPerson, "two people must agree to an interface")),

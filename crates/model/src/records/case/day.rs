@@ -38,7 +38,7 @@ impl Day {
         UnixMillis(u64::from(self.0) * DAY_MS)
     }
 
-    /// So many days later.
+    /// The day `days` days later.
     pub fn plus(self, days: u32) -> Self {
         Self(self.0.saturating_add(days))
     }
@@ -58,7 +58,7 @@ impl Day {
         UnixMillis::of_day(&earlier.to_string()).map_or(Self(0), Self::of)
     }
 
-    /// So many weekdays later. Holidays count as working days, so a deadline is never shown too late.
+    /// The day `days` weekdays later. Holidays count as working days, so a deadline is never shown too late.
     pub fn plus_working_days(self, days: u8) -> Self {
         // Day 0 was a Thursday.
         let weekdays = (self.0..=u32::MAX).skip(1).filter(|day| !matches!(day % 7, 2 | 3));

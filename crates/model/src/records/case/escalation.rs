@@ -56,16 +56,16 @@ impl CaseFile {
         matches!(self.case.details, Details::Secondary(_)) && self.case.next_state(StepKind::Confirm, actor).is_ok()
     }
 
-    /// Whether a verdict came by escalation. An officer who cannot see the record must not overturn it.
+    /// Whether a hit's verdict answered an escalation. An officer who cannot see the record must not overturn it.
     pub fn was_decided_by_escalation(&self, hit: &HitId) -> bool {
         let Some(escalation) = self.annex.escalations.iter().find(|it| it.hit == *hit) else { return false };
         match hit {
             // While an escalation is pending, the current verdict counts as the officer's own, unless it was given in
             // answer to an earlier escalation. Each escalation is logged as a note about the lookout.
             HitId::Lookout(id) if escalation.pending => {
-                let own = self.case.log.iter().filter(|it| it.record == Some(*id));
-                let mut since = own.skip_while(|it| it.step != StepKind::Note);
-                since.any(|it| matches!(it.step, StepKind::Confirm | StepKind::Reject))
+                let entries = self.case.log.iter().filter(|it| it.record == Some(*id));
+                let mut since_escalation = entries.skip_while(|it| it.step != StepKind::Note);
+                since_escalation.any(|it| matches!(it.step, StepKind::Confirm | StepKind::Reject))
             }
             _ => self.verdict(hit) != Some(MatchVerdict::Undecided),
         }
@@ -103,11 +103,11 @@ impl CaseFile {
     /// Copies the verdicts on vehicle hits that a companion's inspection gained between its states `before` and `now`,
     /// if the same officer handles both inspections. Returns whether any verdict was copied.
     pub fn adopt_vehicle_verdicts(&mut self, (before, now): (&Self, &Self), actor: &Actor) -> bool {
-        let (Details::Secondary(own), Details::Secondary(other)) = (&self.case.details, &now.case.details) else {
+        let (Details::Secondary(ours), Details::Secondary(other)) = (&self.case.details, &now.case.details) else {
             return false;
         };
         if self.case.state != CaseState::InProgress
-            || (&own.officer, &own.crossing.plate) != (&other.officer, &other.crossing.plate)
+            || (&ours.officer, &ours.crossing.plate) != (&other.officer, &other.crossing.plate)
         {
             return false;
         }
@@ -119,9 +119,9 @@ impl CaseFile {
             }
         }
         for (number, found) in (1..).zip(&now.annex.partner_hits) {
-            let own = (1..).zip(&self.annex.partner_hits).find(|(_, it)| it.vehicle && it.is(found));
-            if let Some((own, _)) = own.filter(|_| is_new(HitId::Partner(number), found.verdict)) {
-                adopted.push((HitId::Partner(own), HitId::Partner(number), found.verdict));
+            let same_hit = (1..).zip(&self.annex.partner_hits).find(|(_, it)| it.vehicle && it.is(found));
+            if let Some((our_number, _)) = same_hit.filter(|_| is_new(HitId::Partner(number), found.verdict)) {
+                adopted.push((HitId::Partner(our_number), HitId::Partner(number), found.verdict));
             }
         }
         adopted.retain(|(hit, _, verdict)| self.verdict(hit) != Some(*verdict) && !self.was_decided_by_escalation(hit));

@@ -38,7 +38,7 @@ fn referral(direction: Direction) -> Secondary {
     Secondary::new(RecordId([2; 16]), crossing)
 }
 
-fn taken(direction: Direction, officer: &str) -> CaseFile {
+fn in_progress(direction: Direction, officer: &str) -> CaseFile {
     let referral = referral(direction);
     let (port, people) = (referral.crossing.port.clone(), vec![Person::of(&referral.crossing)]);
     let file =
@@ -47,7 +47,7 @@ fn taken(direction: Direction, officer: &str) -> CaseFile {
 }
 
 fn with_lookout(officer: &str, vehicle: bool) -> CaseFile {
-    let mut file = taken(Direction::Inbound, officer);
+    let mut file = in_progress(Direction::Inbound, officer);
     file.case.matches.push(Match { vehicle, hit: Some((Action::Refer, 1)), ..Match::linked(LOOKOUT, 1) });
     file
 }
@@ -64,7 +64,7 @@ fn conclude(file: &CaseFile, disposition: &str) -> Result<CaseFile, Invalid> {
 
 #[test]
 fn either_type_reads_both_layouts() {
-    let mut file = taken(Direction::Inbound, "ann");
+    let mut file = in_progress(Direction::Inbound, "ann");
     assert_eq!(codec::decode(&codec::encode(&file.case).expect("encodes")), Ok(file.clone()));
     file.add_partner_answers(vec![hit("W1")], Vec::new(), 9);
     let bytes = codec::encode(&file).expect("encodes");
@@ -72,9 +72,9 @@ fn either_type_reads_both_layouts() {
 }
 
 #[test]
-fn a_later_reading_adds_hits_and_closes_gaps_but_takes_nothing_back() {
+fn later_partner_answers_add_hits_and_close_gaps_but_remove_nothing() {
     let (mut file, gap) =
-        (taken(Direction::Inbound, "ann"), |partner: &str, status: &str| (partner.into(), status.into()));
+        (in_progress(Direction::Inbound, "ann"), |partner: &str, status: &str| (partner.into(), status.into()));
     assert!(!file.add_partner_answers(Vec::new(), vec![gap("ncic", "pending"), gap("iii", "pending")], 9));
     assert!(file.add_partner_answers(vec![hit("W1"), hit("W1")], vec![gap("iii", "timeout")], 9));
     // The partners' stored answers have expired, so a later reading reports both as not asked.
@@ -89,7 +89,7 @@ fn a_later_reading_adds_hits_and_closes_gaps_but_takes_nothing_back() {
 
 #[test]
 fn a_partner_hit_needs_a_verdict_for_the_identity_that_is_concluded() -> Result<(), Invalid> {
-    let mut file = taken(Direction::Inbound, "ann");
+    let mut file = in_progress(Direction::Inbound, "ann");
     let denied = PartnerHit { confirmation: "denied".into(), ..hit("W2") };
     file.add_partner_answers(vec![hit("W1"), denied, PartnerHit { advisory: true, ..hit("W3") }], Vec::new(), 9);
     assert!(conclude(&file, "refused").is_err_and(|error| error.reason.contains("every partner hit")));
@@ -123,9 +123,9 @@ fn only_an_escalated_hit_is_decided_by_others_and_the_supervisor_who_answers_can
         CaseState::Closed
     );
 
-    let own = with_lookout("bob", false).after(Step::Reject(LOOKOUT, "No".into()), &by("bob"))?;
+    let rejected = with_lookout("bob", false).after(Step::Reject(LOOKOUT, "No".into()), &by("bob"))?;
     let handed_on =
-        own.after(Step::Release(String::new()), &by("bob"))?.after(Step::Take(String::new()), &by("ann"))?;
+        rejected.after(Step::Release(String::new()), &by("bob"))?.after(Step::Take(String::new()), &by("ann"))?;
     let reviewer = Actor { reviews: true, ..by("bob") };
     assert!(conclude(&handed_on, "refused")?.after(Step::SignOff(String::new()), &reviewer).is_err());
     Ok(())
@@ -146,9 +146,9 @@ fn a_verdict_on_the_vehicle_holds_for_the_same_officers_companions() -> Result<(
 fn a_companion_is_told_who_caused_the_referral_and_is_not_called_armed() {
     let armed = Concern { name: "Ivo Brandt".into(), reason: "Armed".into(), safety: vec!["armed".into()] };
     let (party, none) = ([Concern::about("Ana Ruiz".into()), armed], Concern::default());
-    let shown = |own, party: &[Concern], vehicle: &Concern| {
+    let shown = |index, party: &[Concern], vehicle: &Concern| {
         let mut inspection = referral(Direction::Inbound);
-        inspection.add_concerns((own, party), vehicle, false);
+        inspection.add_concerns((index, party), vehicle, false);
         // The lookout is gone when the inspection is taken.
         inspection.add_concerns((0, &[]), &Concern::default(), false);
         format!("{} {:?}", inspection.reason, inspection.safety)
@@ -162,11 +162,11 @@ fn a_companion_is_told_who_caused_the_referral_and_is_not_called_armed() {
 
 #[test]
 fn only_an_arriving_traveller_is_paroled_and_custody_has_no_class() {
-    assert!(conclude(&taken(Direction::Inbound, "ann"), "paroled").is_ok());
-    assert!(conclude(&taken(Direction::Outbound, "ann"), "paroled").is_err());
-    assert!(conclude(&taken(Direction::Outbound, "ann"), "handed-over").is_ok());
+    assert!(conclude(&in_progress(Direction::Inbound, "ann"), "paroled").is_ok());
+    assert!(conclude(&in_progress(Direction::Outbound, "ann"), "paroled").is_err());
+    assert!(conclude(&in_progress(Direction::Outbound, "ann"), "handed-over").is_ok());
     let outcome =
         Outcome { disposition: "detained".into(), class_of_admission: Some("B2".into()), ..Outcome::default() };
-    let refused = taken(Direction::Inbound, "ann").after(Step::Conclude(outcome), &by("ann"));
+    let refused = in_progress(Direction::Inbound, "ann").after(Step::Conclude(outcome), &by("ann"));
     assert!(refused.is_err_and(|error| error.field == "conclude.class_of_admission"));
 }

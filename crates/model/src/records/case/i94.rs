@@ -153,9 +153,9 @@ impl Case {
                 (None, DepartureSource::Crossing) => *at > created || day > i94.arrived,
                 (None, _) => day > i94.arrived.plus(1),
             };
-            let is_own = source == DepartureSource::LaterArrival && self.encounter == Some(crossing.encounter);
+            let is_same_admission = source == DepartureSource::LaterArrival && self.encounter == Some(crossing.encounter);
             let is_holder = self.people.iter().any(|person| person.is(&Person::of(crossing)));
-            (is_later && !is_own && is_holder).then_some((*at, source, day))
+            (is_later && !is_same_admission && is_holder).then_some((*at, source, day))
         });
         let Some((_, source, day)) = evidence.min() else { return false };
         (i94.departure, self.state) = (Some((day, source)), CaseState::Departed);

@@ -15,7 +15,7 @@ const VERDICT: &str = "Verdict on exam ";
 /// A finding with its newest verdict.
 #[derive(Debug, PartialEq, Eq)]
 pub struct LaneFinding<'a> {
-    /// Its place among the exams, from 1.
+    /// Its position among the exams, counted from 1.
     pub number: usize,
     pub text: &'a str,
     pub verdict: MatchVerdict,

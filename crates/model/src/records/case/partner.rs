@@ -69,18 +69,18 @@ impl PartnerHit {
 
     /// Whether two hits are of the same record and subject.
     pub(super) fn is(&self, other: &Self) -> bool {
-        let (own, theirs) = (&self.record, &other.record);
-        (&self.partner, self.vehicle, &own.reference, &own.agency)
+        let (ours, theirs) = (&self.record, &other.record);
+        (&self.partner, self.vehicle, &ours.reference, &ours.agency)
             == (&other.partner, other.vehicle, &theirs.reference, &theirs.agency)
-            && (!own.reference.is_empty() || own == theirs)
+            && (!ours.reference.is_empty() || ours == theirs)
     }
 }
 
 impl CaseFile {
-    /// Merges the partners' current answers, keeping at most `room` hits. Returns whether more hits now await a
+    /// Merges the partners' current answers, keeping at most `limit` hits. Returns whether more hits now await a
     /// decision. Answers expire, so a later call never removes a hit, and never marks a checked partner as unchecked.
-    pub fn add_partner_answers(&mut self, mut hits: Vec<PartnerHit>, mut gaps: Vec<PartnerGap>, room: usize) -> bool {
-        let (stored, room) = (&mut self.annex.partner_hits, room.min(PARTNER_HITS_MAX));
+    pub fn add_partner_answers(&mut self, mut hits: Vec<PartnerHit>, mut gaps: Vec<PartnerGap>, limit: usize) -> bool {
+        let (stored, limit) = (&mut self.annex.partner_hits, limit.min(PARTNER_HITS_MAX));
         let mut is_new = false;
         if let Some(earlier) = &self.annex.unchecked {
             gaps.retain(|(partner, _)| earlier.iter().any(|(it, _)| it == partner));
@@ -94,7 +94,7 @@ impl CaseFile {
                     known.confirmation = hit.confirmation;
                 }
                 is_new |= known.awaits_decision() && !awaited;
-            } else if stored.len() < room {
+            } else if stored.len() < limit {
                 is_new |= hit.awaits_decision();
                 stored.push(hit);
             } else if gaps.iter().all(|(partner, _)| *partner != hit.partner) {

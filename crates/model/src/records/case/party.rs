@@ -49,20 +49,20 @@ pub fn warn_of_companion(safety: &mut Vec<String>, code: &str) {
 }
 
 impl Secondary {
-    /// Adds what was found about the party of the traveller at `own`. Warnings are only ever added. A specific reason is
-    /// replaced only if there is a new hit or warning.
-    pub fn add_concerns(&mut self, (own, party): (usize, &[Concern]), vehicle: &Concern, has_new_hit: bool) {
+    /// Adds what was found about a party, in which this inspection's traveller is at `index`. Warnings are only ever
+    /// added. A specific reason is replaced only if there is a new hit or warning.
+    pub fn add_concerns(&mut self, (index, party): (usize, &[Concern]), vehicle: &Concern, has_new_hit: bool) {
         let (warnings, mut reasons) = (self.safety.len(), Vec::new());
-        for code in party.get(own).into_iter().chain([vehicle]).flat_map(|it| &it.safety) {
+        for code in party.get(index).into_iter().chain([vehicle]).flat_map(|it| &it.safety) {
             if !self.safety.contains(code) {
                 self.safety.push(code.clone());
             }
         }
-        let mut others = Vec::from_iter(party.iter().enumerate().filter(|(at, _)| *at != own).map(|(_, it)| it));
+        let mut others = Vec::from_iter(party.iter().enumerate().filter(|(at, _)| *at != index).map(|(_, it)| it));
         others.iter().flat_map(|it| &it.safety).for_each(|code| warn_of_companion(&mut self.safety, code));
         others.retain(|it| !it.reason.is_empty());
         others.sort_by_key(|it| it.safety.is_empty());
-        reasons.extend(party.get(own).map(|it| it.reason.clone()).filter(|reason| !reason.is_empty()));
+        reasons.extend(party.get(index).map(|it| it.reason.clone()).filter(|reason| !reason.is_empty()));
         if !vehicle.reason.is_empty() {
             reasons.push(format!("{}: {}", format!("Vehicle {}", vehicle.name).trim_end(), vehicle.reason));
         }

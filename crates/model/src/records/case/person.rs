@@ -82,6 +82,6 @@ impl Person {
 
     fn shares_name_and_birth(&self, other: &Self) -> bool {
         let key = |person: &Self| sorted_words(&person.name).zip(person.birth_date);
-        key(self).is_some_and(|own| Some(own) == key(other))
+        key(self).is_some_and(|this| Some(this) == key(other))
     }
 }

@@ -121,13 +121,13 @@ impl Case {
                 self.validate()?;
                 reason
             }
-            (Step::Revise(details), own) => {
+            (Step::Revise(details), current) => {
                 require(
-                    details.kind() == own.kind(),
+                    details.kind() == current.kind(),
                     details.kind().code(),
-                    &format!("this case is a {}", own.kind()),
+                    &format!("this case is a {}", current.kind()),
                 )?;
-                *own = *details;
+                *current = *details;
                 self.validate()
                     .map_err(|error| Invalid::new(error.field.trim_start_matches("details."), error.reason))?;
                 String::new()

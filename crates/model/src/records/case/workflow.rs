@@ -15,6 +15,7 @@ pub struct Actor {
     pub creator: UserId,
 }
 
+/// The state after a case worker's step, or `None` if a case worker cannot take it in this state.
 fn work(kind: RecordKind, state: CaseState, step: StepKind) -> Option<CaseState> {
     use CaseState as S;
     use RecordKind as R;
@@ -51,6 +52,7 @@ fn work(kind: RecordKind, state: CaseState, step: StepKind) -> Option<CaseState>
     })
 }
 
+/// Like [`work`], for a reviewing supervisor's step.
 fn review(kind: RecordKind, state: CaseState, step: StepKind) -> Option<CaseState> {
     use CaseState as S;
     use RecordKind::{I94, Moir, Secondary, Seizure};

@@ -79,11 +79,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for service in public.file.iter().flat_map(|file| &file.service) {
         writeln!(rpc, "pub mod {} {{", service.name().to_snake_case())?;
         for call in service.method.iter().filter(|call| !call.client_streaming() && !call.server_streaming()) {
-            let [takes, gives] =
+            let [input, output] =
                 [call.input_type(), call.output_type()].map(|name| name.replace(".portcullis.v1.", "crate::v1::"));
             let (name, path) =
                 (call.name().to_shouty_snake_case(), format!("/portcullis.v1.{}/{}", service.name(), call.name()));
-            writeln!(rpc, "pub const {name}: super::Rpc<{takes}, {gives}> = super::Rpc::new({path:?});")?;
+            writeln!(rpc, "pub const {name}: super::Rpc<{input}, {output}> = super::Rpc::new({path:?});")?;
         }
         writeln!(rpc, "}}")?;
     }
@@ -115,9 +115,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
         for (service, call) in file.service.iter().flat_map(|of| of.method.iter().map(move |call| (of, call))) {
             let stream = |is: bool| if is { "stream " } else { "" };
-            let (takes, gives) = (stream(call.client_streaming()), stream(call.server_streaming()));
+            let (input, output) = (stream(call.client_streaming()), stream(call.server_streaming()));
             let name = format!("{}.{}/{}", file.package(), service.name(), call.name());
-            protocol.push(format!("{name} {takes}{} {gives}{}\n", call.input_type(), call.output_type()));
+            protocol.push(format!("{name} {input}{} {output}{}\n", call.input_type(), call.output_type()));
         }
     }
     protocol.sort();

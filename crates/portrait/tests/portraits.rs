@@ -23,7 +23,7 @@ fn drawn() -> Vec<u8> {
     (0..64).flat_map(|y| (0..48).flat_map(move |x| pixel(x, y))).collect()
 }
 
-fn shown(image: &[u8]) -> Result<Picture, Error> {
+fn to_viewable(image: &[u8]) -> Result<Picture, Error> {
     viewable(image, BYTES_MAX, || false)
 }
 
@@ -81,20 +81,20 @@ fn position(file: &[u8], part: &[u8]) -> usize {
 fn files_of_another_encoder_give_the_pixels_that_were_drawn() {
     let drawn = drawn();
     for file in [LOSSLESS, TILED] {
-        let picture = shown(file).unwrap();
+        let picture = to_viewable(file).unwrap();
         assert_eq!((picture.width, picture.height, picture.is_reduced), (48, 64, false));
         assert!(samples(&picture) == drawn);
-        assert_eq!(shown(&picture.content), Ok(picture), "a PNG is passed on unchanged");
+        assert_eq!(to_viewable(&picture.content), Ok(picture), "a PNG is passed on unchanged");
     }
-    assert!(samples(&shown(GREY).unwrap()).iter().eq(drawn.iter().skip(1).step_by(3)));
-    let lossy = samples(&shown(LOSSY).unwrap());
+    assert!(samples(&to_viewable(GREY).unwrap()).iter().eq(drawn.iter().skip(1).step_by(3)));
+    let lossy = samples(&to_viewable(LOSSY).unwrap());
     let error: usize = lossy.iter().zip(&drawn).map(|(one, other)| usize::from(one.abs_diff(*other))).sum();
     assert!(lossy.len() == drawn.len() && error < 3 * drawn.len(), "{error}");
 }
 
 #[test]
 fn a_picture_that_would_be_too_large_is_scaled_down() {
-    let bytes_max = shown(LOSSY).unwrap().content.len() - 1;
+    let bytes_max = to_viewable(LOSSY).unwrap().content.len() - 1;
     let picture = viewable(LOSSY, bytes_max, || false).unwrap();
     assert!(picture.is_reduced && picture.content.len() <= bytes_max && (24..48).contains(&picture.width));
     let mean = |samples: Vec<u8>| samples.iter().map(|it| usize::from(*it)).sum::<usize>() / samples.len();
@@ -174,7 +174,7 @@ fn public_samples_show_their_photograph() {
     let files = Vec::from_iter(folders.filter_map(|it| std::fs::read(it.unwrap().path().join("dg2.bin")).ok()));
     assert!(!files.is_empty());
     for file in files {
-        let pictures = Vec::from_iter(faces(&file).unwrap().into_iter().map(|face| shown(face).unwrap()));
+        let pictures = Vec::from_iter(faces(&file).unwrap().into_iter().map(|face| to_viewable(face).unwrap()));
         let [Picture { media_type, width, height, content, .. }] = &pictures[..] else { panic!("one face") };
         assert_eq!((*media_type, *width, *height), ("image/jpeg", 120, 160));
         assert!(file.ends_with(content));
@@ -207,7 +207,7 @@ fn fuzz_data_groups() {
 fn fuzz_jpeg_2000() {
     bolero::check!().with_type::<(u8, [(u16, u8, bool); 4])>().for_each(|(choice, changes)| {
         let valid = [LOSSLESS, LOSSY, TILED, GREY][usize::from(choice % 4)];
-        if let Ok(picture) = shown(&mutated(valid, &changes[..=usize::from(choice / 64)])) {
+        if let Ok(picture) = to_viewable(&mutated(valid, &changes[..=usize::from(choice / 64)])) {
             assert!(picture.content.len() <= BYTES_MAX && !samples(&picture).is_empty());
         }
     });

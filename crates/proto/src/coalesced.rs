@@ -20,7 +20,7 @@ const SPARE_BYTES: usize = 64;
 
 pub(crate) struct Coalesced<S> {
     stream: S,
-    /// What is still to be read of the preface. None: the connection carries another protocol, and nothing is held.
+    /// The unread part of the preface. None if the connection carries another protocol; nothing is held back then.
     preface: Option<&'static [u8]>,
     held: Vec<u8>,
     skips_flush: bool,

@@ -227,15 +227,15 @@ pub fn unmask(documents: &mut [v1::Document], stored: &[Document]) {
     let mut numbers: Vec<&Document> =
         stored.iter().filter(|document| document.shown() != document.number.as_str()).collect();
     for shown in given.iter().filter(|number| ssn::is_masked(number)) {
-        let of = |number: &&Document| number.shown() == shown.as_str();
-        if numbers.iter().copied().filter(of).count() > given.iter().filter(|number| *number == shown).count() {
-            numbers.retain(|number| !of(number));
+        let has_this_mask = |number: &&Document| number.shown() == shown.as_str();
+        if numbers.iter().copied().filter(has_this_mask).count() > given.iter().filter(|number| *number == shown).count() {
+            numbers.retain(|number| !has_this_mask(number));
         }
     }
     for document in documents {
         let kind = DocumentKind::from_code(&document.kind);
-        let is_meant = |number: &&Document| Some(number.kind) == kind && number.shown() == document.number.trim();
-        if let Some(at) = numbers.iter().position(is_meant) {
+        let is_match = |number: &&Document| Some(number.kind) == kind && number.shown() == document.number.trim();
+        if let Some(at) = numbers.iter().position(is_match) {
             document.number = numbers.remove(at).number.clone();
         }
     }
@@ -421,7 +421,7 @@ mod tests {
         assert_eq!(given(|it| it.notify_on_query = Some(false)), (false, false));
     }
 
-    fn given_back(stored: &[(&str, &str)], given: &[(&str, &str)]) -> Vec<String> {
+    fn unmasked(stored: &[(&str, &str)], given: &[(&str, &str)]) -> Vec<String> {
         let stored = lookout_from(lookout(stored)).expect("valid");
         let mut message = lookout(given);
         unmask(&mut message.documents, &stored.documents);
@@ -435,16 +435,16 @@ mod tests {
         let shown = lookout_shown(&lookout_from(lookout(&stored)).expect("valid")).documents;
         let shown: Vec<(&str, &str)> = shown.iter().map(|it| (it.kind.as_str(), it.number.as_str())).collect();
         assert_eq!(shown, [(ssn, "***-**-3333"), ("passport", "X1"), (other, "***-**-4444")]);
-        assert_eq!(given_back(&stored, &shown), ["111-22-3333", "X1", "222-33-4444"]);
+        assert_eq!(unmasked(&stored, &shown), ["111-22-3333", "X1", "222-33-4444"]);
         // A different kind or different last digits do not match the stored number.
         for wrong in [("passport", "***-**-3333"), (ssn, "***-**-3334")] {
-            assert_eq!(given_back(&stored, &[wrong]), [wrong.1]);
+            assert_eq!(unmasked(&stored, &[wrong]), [wrong.1]);
             let refused = lookout_from(lookout(&[wrong])).expect_err("a masked number");
             assert!(refused.reason.contains("is masked"), "{refused}");
         }
         let alike = [(ssn, "111-22-3333"), (ssn, "444-55-3333")];
         let both = [(ssn, "***-**-3333"), (ssn, "***-**-3333")];
-        assert_eq!(given_back(&alike, &both), ["111-22-3333", "444-55-3333"]);
-        assert_eq!(given_back(&alike, &both[..1]), ["***-**-3333"], "two stored numbers match, so it stays masked");
+        assert_eq!(unmasked(&alike, &both), ["111-22-3333", "444-55-3333"]);
+        assert_eq!(unmasked(&alike, &both[..1]), ["***-**-3333"], "two stored numbers match, so it stays masked");
     }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::{key_service, v1};
 
-macro_rules! silent {
+macro_rules! redacted_debug {
     ($($message:ty),+ $(,)?) => { $(
         impl fmt::Debug for $message {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -14,8 +14,8 @@ macro_rules! silent {
     )+ };
 }
 
-silent!(v1::Factors, v1::SetPasswordRequest, v1::SetPasswordResponse, v1::set_password_request::By);
-silent!(v1::PasskeyRequest, v1::SingleSignOnRequest, key_service::DecryptResponse, key_service::EncryptRequest);
+redacted_debug!(v1::Factors, v1::SetPasswordRequest, v1::SetPasswordResponse, v1::set_password_request::By);
+redacted_debug!(v1::PasskeyRequest, v1::SingleSignOnRequest, key_service::DecryptResponse, key_service::EncryptRequest);
 
 #[cfg(test)]
 mod tests {

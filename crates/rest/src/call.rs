@@ -56,10 +56,10 @@ pub async fn make(
     let (mut grpc, codec) =
         (Grpc::new(services).max_decoding_message_size(MESSAGE_BYTES_MAX), DynamicCodec(method.output()));
     if streams {
-        let (problem_sender, unread) = oneshot::channel();
+        let (problem_sender, read_problem) = oneshot::channel();
         let messages = messages(parser, method.input(), body, problem_sender);
         let answers = grpc.streaming(call.map(|()| messages), path, codec).await?.into_inner();
-        let frames = lines(answers, unread).map(|line| Ok::<_, Infallible>(Frame::data(line)));
+        let frames = lines(answers, read_problem).map(|line| Ok::<_, Infallible>(Frame::data(line)));
         return Ok(json::response(StatusCode::OK, JSON_LINES, StreamBody::new(frames)));
     }
     let mut document = Document { body, read: Vec::new(), until: Instant::now() + BODY_TIMEOUT };
@@ -69,7 +69,7 @@ pub async fn make(
     } else {
         // The service asks for the message only after it has authenticated the caller.
         call.extensions_mut().insert(LargeBody);
-        let (problem_sender, mut unread) = oneshot::channel();
+        let (problem_sender, mut read_problem) = oneshot::channel();
         let document = Arc::new(Mutex::new(document));
         let (rest, kind) = (document.clone(), method.input());
         let message = stream::once(async move {
@@ -87,7 +87,7 @@ pub async fn make(
         {
             rest.discard().await;
         }
-        answer.map_err(|status| unread.try_recv().unwrap_or_else(|_| status.into()))?
+        answer.map_err(|status| read_problem.try_recv().unwrap_or_else(|_| status.into()))?
     };
     Ok(json::response(StatusCode::OK, JSON, Full::new(json::line(answer.get_ref())?)))
 }
@@ -186,7 +186,7 @@ fn messages(
     parser: Parser,
     kind: MessageDescriptor,
     body: Body,
-    unread: oneshot::Sender<Problem>,
+    read_problem: oneshot::Sender<Problem>,
 ) -> impl Stream<Item = DynamicMessage> + Send + 'static {
     let bytes = StreamReader::new(body.into_data_stream().map_err(io::Error::other));
     let mut texts = FramedRead::new(bytes, LinesCodec::new_with_max_length(MESSAGE_BYTES_MAX));
@@ -204,7 +204,7 @@ fn messages(
                 Ok(message) => yield message,
                 Err(problem) => {
                     // The send fails if the caller has disconnected.
-                    drop(unread.send(problem.of_line(number)));
+                    drop(read_problem.send(problem.of_line(number)));
                     return;
                 }
             }
@@ -213,7 +213,7 @@ fn messages(
 }
 
 /// One line per response. The HTTP status has already been sent, so a failed call ends with a line `{"problem": ...}`.
-fn lines(mut answers: Streaming<DynamicMessage>, mut unread: oneshot::Receiver<Problem>) -> impl Stream<Item = Bytes> {
+fn lines(mut answers: Streaming<DynamicMessage>, mut read_problem: oneshot::Receiver<Problem>) -> impl Stream<Item = Bytes> {
     async_stream::stream! {
         let failed = loop {
             match answers.next().await.map(|answer| json::line(&answer?)) {
@@ -223,7 +223,7 @@ fn lines(mut answers: Streaming<DynamicMessage>, mut unread: oneshot::Receiver<P
             }
         };
         // An unreadable request line takes precedence, since it is what ended the stream early.
-        if let Some(problem) = unread.try_recv().ok().or(failed) {
+        if let Some(problem) = read_problem.try_recv().ok().or(failed) {
             yield format!("{}\n", serde_json::json!({ "problem": problem })).into();
         }
     }

@@ -57,8 +57,8 @@ pub fn document(pool: &DescriptorPool, methods: &BTreeMap<String, MethodDescript
     })
 }
 
-fn header(name: &str, required: bool, words: &str, schema: Value) -> Value {
-    json!({"name": name, "in": "header", "required": required, "description": words, "schema": schema})
+fn header(name: &str, required: bool, description: &str, schema: Value) -> Value {
+    json!({"name": name, "in": "header", "required": required, "description": description, "schema": schema})
 }
 
 fn operation(method: &MethodDescriptor) -> Value {
@@ -155,9 +155,9 @@ fn problem() -> Value {
 
 /// Adds the leading and trailing comments of the item at a path in its file, if it has any.
 fn described(mut object: Value, file: &FileDescriptor, path: &[i32]) -> Value {
-    let places = file.file_descriptor_proto().source_code_info.iter().flat_map(|source| &source.location);
+    let locations = file.file_descriptor_proto().source_code_info.iter().flat_map(|source| &source.location);
     let comments =
-        places.filter(|place| place.path == path).flat_map(|it| [&it.leading_comments, &it.trailing_comments]);
+        locations.filter(|location| location.path == path).flat_map(|it| [&it.leading_comments, &it.trailing_comments]);
     let words: Vec<&str> = comments.flatten().flat_map(|comment| comment.split_whitespace()).collect();
     if !words.is_empty() {
         object["description"] = words.join(" ").into();

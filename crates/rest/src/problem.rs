@@ -79,8 +79,8 @@ impl From<Status> for Problem {
         let metadata_of = |key| status.metadata().get(key).and_then(|value| value.to_str().ok()).map(str::to_string);
         let http = status_of(status.code());
         // Errors from the transport have no Portcullis error code.
-        let unnamed = if http.is_client_error() { "invalid" } else { "internal" };
-        let code = metadata_of(metadata::CODE).unwrap_or_else(|| unnamed.to_string());
+        let default_code = if http.is_client_error() { "invalid" } else { "internal" };
+        let code = metadata_of(metadata::CODE).unwrap_or_else(|| default_code.to_string());
         let hints = Hints {
             field: metadata_of(metadata::FIELD),
             outcome: metadata_of(metadata::OUTCOME),

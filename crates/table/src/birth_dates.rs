@@ -33,10 +33,10 @@ impl Span {
         let (before, words) = words.split_at(start);
         let is_range = before.iter().any(|word| is(RANGE_STARTS, word));
         let whole = words.join(" ");
-        let joint = words.iter().position(|word| is(TO, word) || is_range && is(AND, word));
+        let separator_at = words.iter().position(|word| is(TO, word) || is_range && is(AND, word));
         let years =
             whole.split_once(['-', '–', '—', '/']).filter(|(from, to)| is_year(from.trim()) && is_year(to.trim()));
-        let (from, to) = match (years, joint) {
+        let (from, to) = match (years, separator_at) {
             (Some((from, to)), _) => (from.trim().to_string(), Some(to.trim().to_string())),
             (None, Some(at)) => (words[..at].join(" "), Some(words[at + 1..].join(" "))),
             // `From 1970` has no end.

@@ -25,7 +25,7 @@ pub(crate) fn narrow(c: char) -> char {
     }
 }
 
-/// Words as a keyword: `Armed & dangerous.` is `armed-and-dangerous`.
+/// Converts words to a keyword: `Armed & dangerous.` is `armed-and-dangerous`.
 pub fn keyword(text: &str) -> String {
     let text = text.chars().map(narrow).collect::<String>().to_lowercase().replace('&', " and ");
     let words = text.trim().trim_end_matches('.').split(|c: char| c.is_whitespace() || matches!(c, '-' | '_'));

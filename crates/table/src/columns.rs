@@ -57,12 +57,12 @@ impl Column {
     }
 
     /// The text of the value, given the column's own cell and the whole row.
-    pub(crate) fn text<'a>(&self, own: &'a str, cells: &[String]) -> Cow<'a, str> {
+    pub(crate) fn text<'a>(&self, own_cell: &'a str, cells: &[String]) -> Cow<'a, str> {
         match self.source {
-            Source::BesidePlace if cell::lost(cell::trim(own), Kind::BirthDate).is_none() => {
-                birth::without_place(own).into()
+            Source::BesidePlace if cell::lost(cell::trim(own_cell), Kind::BirthDate).is_none() => {
+                birth::without_place(own_cell).into()
             }
-            Source::Cell | Source::BesidePlace => own.into(),
+            Source::Cell | Source::BesidePlace => own_cell.into(),
             Source::Parts(parts) => birth::join(parts.map(|at| cells.get(at).map_or("", String::as_str))).into(),
             Source::Elsewhere => "".into(),
         }
@@ -111,18 +111,18 @@ pub(crate) fn map(
     claims.extend(parts.map(|([day, ..], field)| (Certainty::Synonym, day, field)));
     keep_one_party(&mut claims, &headers, schema);
     claims.sort_unstable();
-    let mut taken: Vec<Option<(Certainty, usize)>> = vec![None; schema.fields.len()];
+    let mut claimed_by: Vec<Option<(Certainty, usize)>> = vec![None; schema.fields.len()];
     for (certainty, at, field) in claims {
         let Field { name, kind, many, .. } = schema.fields[field];
-        let has_name_parts = schema.fields.iter().zip(&taken).any(|(it, by)| it.kind.is_name_part() && by.is_some());
+        let has_name_parts = schema.fields.iter().zip(&claimed_by).any(|(it, by)| it.kind.is_name_part() && by.is_some());
         let is_repeat = |first: usize| kind.is_name_part() && header::key(&headers[first]) == header::key(&headers[at]);
-        match taken[field] {
+        match claimed_by[field] {
             _ if certainty == Certainty::Vague && kind == Kind::Name && has_name_parts => continue,
-            None => taken[field] = Some((certainty, at)),
+            None => claimed_by[field] = Some((certainty, at)),
             Some(_) if certainty == Certainty::Vague => continue,
             Some(_) if certainty == Certainty::Worded && (!many || kind.is_name_part()) => continue,
             Some((_, first)) if many && (certainty == Certainty::Mapped || !is_repeat(first)) => {}
-            Some((surer, _)) if surer < certainty => continue,
+            Some((earlier_certainty, _)) if earlier_certainty < certainty => continue,
             Some((_, first)) => return Err(Error::Twice { field: name, first: first + 1, second: at + 1 }),
         }
         columns[at].field = Some(field);

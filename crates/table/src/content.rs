@@ -117,8 +117,8 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
         let has_words = profile.values > 0 && !profile.holds_figures() && !profile.holds_countries();
         if topics[*at].is_party() { has_words } else { topics[*at] != Topic::Thing && profile.holds_names() }
     };
-    let mut named = Vec::from_iter(free.iter().copied().filter(holds_names));
-    named.sort_by_key(|at| {
+    let mut name_candidates = Vec::from_iter(free.iter().copied().filter(holds_names));
+    name_candidates.sort_by_key(|at| {
         let profile = &profiles[*at];
         let (topic, is_harmless) = (topics[*at], columns[*at].looks.harmless);
         (
@@ -134,23 +134,23 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
     let is_plausible = |at: &usize| match schema.purpose {
         Purpose::Screening => topics[*at].is_party() || grid.score == 0 && !columns[*at].looks.harmless,
         // A wrong choice would be stored, so there must be no other plausible column.
-        Purpose::Storing => match named[1..] {
+        Purpose::Storing => match name_candidates[1..] {
             [] => topics[*at].is_party() || grid.score == 0,
             [next, ..] => topics[*at].is_party() && !topics[next].is_party(),
         },
     };
-    let own = named.first().copied().filter(|at| lacks_name && is_plausible(at));
-    if let Some(at) = own {
+    let name_column = name_candidates.first().copied().filter(|at| lacks_name && is_plausible(at));
+    if let Some(at) = name_column {
         columns[at].field = schema.position(Kind::Name);
         // If several columns hold names, the row's birth date may belong to another of them, so this name is also
         // screened without the date, as a side value.
-        columns[at].side = (schema.purpose == Purpose::Screening && named.len() > 1).then_some(SideKind::Name);
+        columns[at].side = (schema.purpose == Purpose::Screening && name_candidates.len() > 1).then_some(SideKind::Name);
     }
     if schema.purpose == Purpose::Storing {
         return;
     }
     // If no header says which column holds the names, even one called `From` or `Group` may hold them.
-    let is_unannounced = lacks_name && own.is_none_or(|at| !topics[at].is_party());
+    let is_unannounced = lacks_name && name_column.is_none_or(|at| !topics[at].is_party());
     for (at, (column, profile)) in columns.iter_mut().zip(&profiles).enumerate() {
         let kind = wording::read(header(at)).map(|it| it.kind);
         let is_part = kind.is_some_and(Kind::is_name_part) || words(header(at)).iter().any(|it| among(PARTS, it));
@@ -167,10 +167,10 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
             _ if profile.holds_countries() && (kind == Some(Kind::Country) || !column.looks.harmless) => {
                 column.side = Some(SideKind::Country);
             }
-            _ if is_for_codes && profile.holds_codes() && (!lacks_name || own.is_some()) => {
+            _ if is_for_codes && profile.holds_codes() && (!lacks_name || name_column.is_some()) => {
                 column.looks.harmless = true
             }
-            _ => column.looks.harmless &= !(is_unannounced && named.contains(&at)),
+            _ => column.looks.harmless &= !(is_unannounced && name_candidates.contains(&at)),
         }
     }
 }

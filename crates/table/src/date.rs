@@ -212,7 +212,7 @@ impl Evidence {
         Self { epoch, ..Self::default() }
     }
 
-    /// Takes a value of the column.
+    /// Records the evidence from one value of the column.
     pub(crate) fn add(&mut self, row: u64, text: &str, kind: Kind, options: &Options) {
         match parse_as(text, kind, options, self.epoch) {
             Some(Parsed::ByOrder(readings)) => {

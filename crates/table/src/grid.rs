@@ -11,7 +11,7 @@ use crate::workbook::Sheet;
 use crate::{Encoding, Error, Flaw, Input, Options, Purpose, Record, Records, layout};
 
 const DELIMITERS: [(u8, &str); 4] = [(b',', "comma"), (b';', "semicolon"), (b'\t', "tab"), (b'|', "pipe")];
-/// The number of rows that are sampled to infer the column contents of a further table in the same sheet or text.
+/// The number of rows that are sampled to infer the column contents of a later table in the same sheet or text.
 const SAMPLE_ROWS: usize = 8;
 
 /// A table whose header has been found. A sheet has been converted to delimited text.

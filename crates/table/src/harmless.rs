@@ -53,6 +53,6 @@ pub(crate) fn is_same_name(one: &str, other: &str) -> bool {
         words.sort_unstable();
         words
     };
-    let own = sorted(one);
-    one.len().max(other.len()) <= NAME_BYTES_MAX && !own.is_empty() && own == sorted(other)
+    let words_of_one = sorted(one);
+    one.len().max(other.len()) <= NAME_BYTES_MAX && !words_of_one.is_empty() && words_of_one == sorted(other)
 }

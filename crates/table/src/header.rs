@@ -95,7 +95,7 @@ pub(crate) struct Vocabulary {
     pub(crate) mapped: Vec<(String, usize)>,
     ignored: Vec<String>,
     /// Whether the user gave the row of the header.
-    is_placed: bool,
+    has_header_row: bool,
     /// Present if columns are also read by their content.
     pub(crate) is_country: Option<crate::IsCountry>,
 }
@@ -116,8 +116,8 @@ impl Vocabulary {
             let unknown = || Error::NoSuchField { asked: shown(field), fields: schema.names() };
             mapped.push((column.clone(), known.get(&key(field)).ok_or_else(unknown)?.1));
         }
-        let (ignored, is_placed) = (options.ignored.clone(), options.header_row.is_some());
-        Ok(Self { schema, known, mapped, ignored, is_placed, is_country: None })
+        let (ignored, has_header_row) = (options.ignored.clone(), options.header_row.is_some());
+        Ok(Self { schema, known, mapped, ignored, has_header_row, is_country: None })
     }
 
     /// The known headers, in the form of [`key`].
@@ -217,7 +217,7 @@ impl Vocabulary {
         let is_mapped = |cell: &str| self.mapped.iter().any(|(selector, _)| key(selector) == key(cell));
         let named = row.cells.iter().filter(|cell| is_mapped(cell) || self.recognise(cell).is_some()).count();
         let values = row.cells.iter().filter(|cell| date::is_date(cell) || number::is_identifier(cell)).count();
-        if self.is_placed || named > values { fields.len() } else { 0 }
+        if self.has_header_row || named > values { fields.len() } else { 0 }
     }
 
     /// Whether the headers in a row are all words that occur as values too, such as `Passenger` and `Passport`.

@@ -143,9 +143,9 @@ impl Read for Input {
         let wanted = (self.length - start).min(buffer.len() as u64) as usize;
         let read = match &*self.store {
             Store::Memory(bytes) => (&bytes[start as usize..]).read(buffer)?,
-            Store::File(file, opened) => {
+            Store::File(file, stamp_at_open) => {
                 let read = file.read_at(&mut buffer[..wanted], start)?;
-                if stamp(file)? != *opened || (read == 0 && wanted > 0) {
+                if stamp(file)? != *stamp_at_open || (read == 0 && wanted > 0) {
                     return Err(io::Error::other("changed while it was read; try again when it is complete"));
                 }
                 read

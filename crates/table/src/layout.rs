@@ -10,16 +10,16 @@ const SUBHEADINGS: &str = "day|month|year|dd|mm|yy|yyyy|d|m|y|date|place|town|ci
 
 /// Whether a row subdivides the header above it.
 pub(crate) fn is_lower_row(header: &Record, row: &Record, vocabulary: &Vocabulary) -> bool {
-    let own = || (0..row.cells.len()).filter(|at| !text(row, *at).is_empty() && text(row, *at) != text(header, *at));
+    let new_cells = || (0..row.cells.len()).filter(|at| !text(row, *at).is_empty() && text(row, *at) != text(header, *at));
     let is_heading = |at: usize| {
         let words = words(text(row, at));
         vocabulary.recognise(text(row, at)).is_some() || words.iter().all(|word| among(SUBHEADINGS, word))
     };
     row.number == header.number + 1
         && row.flaw.is_none()
-        && own().count() > 1
-        && own().any(|at| text(header, at).is_empty())
-        && own().all(is_heading)
+        && new_cells().count() > 1
+        && new_cells().any(|at| text(header, at).is_empty())
+        && new_cells().all(is_heading)
 }
 
 /// Joins two rows into one header. Unless `is_upper_known` says that the upper row is a header too, its text is used

@@ -69,9 +69,9 @@ fn name_after_role(row: &Record, below: Option<&Record>) -> Option<String> {
     row.cells.iter().enumerate().find_map(|(at, text)| {
         let text = text.replace(':', ": ");
         let role = text.split_whitespace().find(|token| words(token).iter().any(|word| among(ROLES, word)))?;
-        let own = name_in(text[text.find(role)?..].split([';', '|', '\n']).next()?);
-        if !own.is_empty() {
-            return Some(own).filter(is_name);
+        let in_same_cell = name_in(text[text.find(role)?..].split([';', '|', '\n']).next()?);
+        if !in_same_cell.is_empty() {
+            return Some(in_same_cell).filter(is_name);
         }
         let beside = row.cells[at + 1..].iter().find(|text| !cell::trim(text).is_empty());
         let below = below.and_then(|below| below.cells.get(at));

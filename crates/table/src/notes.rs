@@ -43,10 +43,10 @@ fn suspicion(column: &Column) -> Option<Suspicion> {
 
 /// What the user is told about a column that is kept.
 pub(crate) fn warning(column: &Column) -> String {
-    let kept = "is kept in the remarks and is not matched";
+    let notice = "is kept in the remarks and is not matched";
     match suspicion(column) {
-        Some(found) => format!("{kept}, but looks like a {}; {}", found.noun(), crate::report::REMEDY),
-        None => kept.into(),
+        Some(found) => format!("{notice}, but looks like a {}; {}", found.noun(), crate::report::REMEDY),
+        None => notice.into(),
     }
 }
 

@@ -14,7 +14,7 @@ impl Default for Quotes {
 }
 
 impl Quotes {
-    /// Takes the next byte.
+    /// Processes the next byte.
     pub fn push(&mut self, byte: u8) {
         let (_, _, written) = self.parser.read_field(&[byte], &mut [0]);
         // The parser drops the quotes around a cell, and the first of a doubled quote.

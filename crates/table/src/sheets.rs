@@ -109,7 +109,7 @@ fn first_person(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Re
         if is_name { text.split([' ', '/']).count() + usize::from(!text.is_ascii()) } else { 0 }
     };
     let (title, is_voyage) = (words(&sheet.name), has_word(&sheet.name, VOYAGE));
-    let mut is_explained = (!title.is_empty() && title.iter().all(|word| among(GUIDANCE, word))).then_some(true);
+    let mut is_guidance = (!title.is_empty() && title.iter().all(|word| among(GUIDANCE, word))).then_some(true);
     // Under a heading such as `Passengers`, one word is a name too.
     let mut words_min = 2;
     for row in Records::with_encoding(sheet.csv.rewound(), b',', Some(Encoding::UTF_8))? {
@@ -118,16 +118,16 @@ fn first_person(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Re
         let Some(first) = cells.first() else { continue };
         let is_code_list =
             || cells.iter().any(|cell| has_word(cell, "code|codes")) && cells.iter().all(|cell| has_word(cell, LABELS));
-        let is_explained = *is_explained.get_or_insert_with(is_code_list);
-        let (named, has_detail) =
+        let is_guidance = *is_guidance.get_or_insert_with(is_code_list);
+        let (name_word_count, has_detail) =
             (cells.iter().map(|it| name_words(it)).sum::<usize>(), cells.iter().any(|it| is_detail(it)));
         let is_person = match vocabulary.recognise(first).map(|(_, field)| vocabulary.schema.fields[field].kind) {
-            _ if named > 0 && has_detail => true,
-            _ if is_explained => false,
+            _ if name_word_count > 0 && has_detail => true,
+            _ if is_guidance => false,
             Some(Kind::BirthDate | Kind::Document) => has_detail,
-            Some(kind) if kind.is_name() => named > 1 && !is_voyage,
+            Some(kind) if kind.is_name() => name_word_count > 1 && !is_voyage,
             _ if cells.len() == 1 && among("none|nil", &first.to_lowercase()) => false,
-            _ => named >= words_min && !is_label(first, vocabulary),
+            _ => name_word_count >= words_min && !is_label(first, vocabulary),
         };
         if is_person {
             return Ok(Some(row.number));

@@ -92,7 +92,7 @@ impl Row {
             if let Some(field) = field.filter(|field| field.kind == Kind::Alias) {
                 cell::values(text, field).into_iter().for_each(|it| self.add_side(SideKind::Alias, it, column));
             }
-            let is_own = field.is_some_and(|field| field.kind == Kind::Name);
+            let is_own_name = field.is_some_and(|field| field.kind == Kind::Name);
             let named = (column.side == Some(SideKind::Name)).then(|| internet::without_addresses(text));
             let text = named.as_deref().unwrap_or(text);
             let is_empty = cell::is_placeholder(text, Kind::Alias) || column.looks.is_flag(text);
@@ -113,10 +113,10 @@ impl Row {
                 }
                 _ => {}
             }
-            let is_name = is_own || column.side == Some(SideKind::Name);
-            let is_part = column.is_name_part || is_own && name::is_one_word(text);
+            let is_name = is_own_name || column.side == Some(SideKind::Name);
+            let is_part = column.is_name_part || is_own_name && name::is_one_word(text);
             if is_name && is_part && is_searchable(text) && parts.len() < PARTS_MAX {
-                parts.push(Part { at, text: single_line(text), is_own, column });
+                parts.push(Part { at, text: single_line(text), is_own_name, column });
             }
         }
         self.join_parts(&parts, survey);
@@ -202,17 +202,17 @@ impl Row {
     /// Columns of single words may be the halves of one name, so they are also screened together.
     fn join_parts(&mut self, parts: &[Part<'_>], survey: &Survey) {
         let Some(whole) = survey.schema.position(Kind::Name) else { return };
-        let own = self.values[whole].first().cloned().unwrap_or_default();
+        let own_name = self.values[whole].first().cloned().unwrap_or_default();
         for (index, one) in parts.iter().enumerate() {
-            if one.column.is_maiden_name && !one.is_own && !own.is_empty() {
-                let given = own.rsplit_once(' ').map_or(own.as_str(), |(given, _)| given);
+            if one.column.is_maiden_name && !one.is_own_name && !own_name.is_empty() {
+                let given = own_name.rsplit_once(' ').map_or(own_name.as_str(), |(given, _)| given);
                 self.add_side(SideKind::Name, format!("{given} {}", one.text), one.column);
             }
-            let is_near = |other: &&Part<'_>| other.is_own || one.is_own || other.at - one.at <= PART_DISTANCE_MAX;
+            let is_near = |other: &&Part<'_>| other.is_own_name || one.is_own_name || other.at - one.at <= PART_DISTANCE_MAX;
             for other in parts[index + 1..].iter().filter(is_near) {
                 let name = format!("{} {}", one.text, other.text);
                 if !self.has_name(&name) {
-                    self.add_side(SideKind::Name, name, if one.is_own { other.column } else { one.column });
+                    self.add_side(SideKind::Name, name, if one.is_own_name { other.column } else { one.column });
                 }
             }
         }
@@ -224,7 +224,7 @@ struct Part<'a> {
     at: usize,
     text: String,
     /// Whether it is read as the row's own name.
-    is_own: bool,
+    is_own_name: bool,
     column: &'a Column,
 }
 

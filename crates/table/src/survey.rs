@@ -105,8 +105,8 @@ impl Survey {
         if !self.has_right_width(record) {
             return;
         }
-        let further = self.columns.len()..record.cells.len();
-        self.columns.extend(further.map(|at| Column::new(at, "", &self.options, self.grid.epoch)));
+        let extra_columns = self.columns.len()..record.cells.len();
+        self.columns.extend(extra_columns.map(|at| Column::new(at, "", &self.options, self.grid.epoch)));
         for (column, text) in self.columns.iter_mut().zip(&record.cells) {
             column.filled += u64::from(!cell::trim(text).is_empty());
             if column.sample.is_empty() {

@@ -32,7 +32,7 @@ pub struct Table {
 struct Part {
     survey: Survey,
     /// For each of its columns, the position among the columns of all parts.
-    places: Vec<usize>,
+    positions: Vec<usize>,
 }
 
 impl Table {
@@ -71,12 +71,12 @@ impl Table {
                 }
                 let survey;
                 (survey, next) = Survey::take(grid, &vocabulary, options, parts.is_empty())?;
-                parts.push(Part { places: places(&survey, &mut headers), survey });
+                parts.push(Part { positions: positions(&survey, &mut headers), survey });
             }
         }
         // Refuse a selector such as `#2` if the tables' columns differ: it would pick a different column in each.
         let mut selectors = options.columns.iter().map(|(selector, _)| selector).chain(&options.ignored);
-        let is_unlike_first = |part: &&Part| part.places.iter().enumerate().any(|(at, place)| at != *place);
+        let is_unlike_first = |part: &&Part| part.positions.iter().enumerate().any(|(at, position)| at != *position);
         if let Some(part) = parts.iter().find(is_unlike_first).filter(|_| selectors.any(|it| it.starts_with('#'))) {
             let sheets = listed(parts.iter().filter_map(|part| part.survey.grid.sheet.as_ref()));
             let row = part.survey.grid.header.number;
@@ -199,30 +199,30 @@ impl Table {
     }
 
     fn row(&self, record: Record) -> Row {
-        let Part { survey, places } = &self.parts[self.current];
+        let Part { survey, positions } = &self.parts[self.current];
         let mut row = Row::read(record, survey);
         row.sheet = self.sheet_of(survey);
         if self.parts.len() > 1 {
             let mut written = std::mem::replace(&mut row.cells, vec![String::new(); self.headers.len()]).into_iter();
-            places.iter().zip(written.by_ref()).for_each(|(place, cell)| row.cells[*place] = cell);
+            positions.iter().zip(written.by_ref()).for_each(|(at, cell)| row.cells[*at] = cell);
             row.cells.extend(written);
         }
         row
     }
 }
 
-/// Places the columns of a table among those of earlier ones, and adds the headers that are new.
-fn places(survey: &Survey, headers: &mut Vec<String>) -> Vec<usize> {
+/// The position of each of a table's columns among those of earlier tables. New headers are appended.
+fn positions(survey: &Survey, headers: &mut Vec<String>) -> Vec<usize> {
     let mut free: std::collections::HashMap<String, Vec<usize>> = Default::default();
     headers.iter().enumerate().rev().for_each(|(at, header)| free.entry(key(header)).or_default().push(at));
-    let place = |at: usize| {
+    let position_of = |at: usize| {
         let header = survey.grid.header.cells.get(at).cloned().unwrap_or_default();
         free.get_mut(&key(&header)).and_then(Vec::pop).unwrap_or_else(|| {
             headers.push(header);
             headers.len() - 1
         })
     };
-    (0..survey.columns.len()).map(place).collect()
+    (0..survey.columns.len()).map(position_of).collect()
 }
 
 impl Iterator for Table {

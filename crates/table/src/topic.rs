@@ -40,16 +40,16 @@ impl Topic {
     pub(crate) fn of(header: &str) -> Self {
         let all = words(header);
         let is_name = wording::read(header).map(|it| it.kind).is_some_and(Kind::is_name);
-        let own = Vec::from_iter(all.iter().filter(|it| !among(NAME_WORDS, it) && it.parse::<u8>().is_err()));
+        let topic_words = Vec::from_iter(all.iter().filter(|it| !among(NAME_WORDS, it) && it.parse::<u8>().is_err()));
         let is_party = |word: &str| [SUBJECTS, PARTIES, OTHER_PARTIES].iter().any(|list| has_word(list, word));
         let is_thing = |word: &&String| has_word(THINGS, word);
-        let is_thing_of = all.iter().any(|word| word == "of") && own.first().is_some_and(is_thing);
-        match own[..] {
+        let is_thing_of = all.iter().any(|word| word == "of") && topic_words.first().is_some_and(is_thing);
+        match topic_words[..] {
             [only] if has_word(SUBJECTS, only) => Self::Subject,
             [.., last] if is_party(last) && !is_thing_of => Self::Party,
             _ if is_name => Self::Party,
             // `Company / City` holds both.
-            _ if header.contains(['/', '&', ',']) && own.iter().any(|word| is_party(word)) => Self::Party,
+            _ if header.contains(['/', '&', ',']) && topic_words.iter().any(|word| is_party(word)) => Self::Party,
             [.., last] if (is_thing_of || is_thing(&last)) && !unused::may_identify(header) => Self::Thing,
             _ => Self::Unknown,
         }

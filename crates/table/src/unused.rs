@@ -95,7 +95,7 @@ impl Looks {
         Self { harmless, is_for_kinds, is_for_own_numbers, is_for_others, may_be_counter, by_header, ..Self::default() }
     }
 
-    /// Takes the next cell of the column.
+    /// Updates the counts with the next cell of the column.
     pub(crate) fn add(&mut self, text: &str) {
         if is_like_wallet(text) {
             (self.harmless, self.by_header) = (false, Some(Suspicion::Number));

@@ -25,7 +25,7 @@ use crate::web::{Cx, Error, Method, Reply, Routes, Session};
 
 const SIGN_IN: &str = "sign_in/sign_in.html";
 const ENROL: &str = "sign_in/enrol.html";
-/// How long a page waits for a call that an offline port cannot serve.
+/// How long a page waits for a call before it assumes that the port is offline.
 const OFFLINE_WAIT: Duration = Duration::from_secs(3);
 
 pub fn routes(routes: Routes) -> Routes {

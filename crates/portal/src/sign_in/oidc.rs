@@ -70,8 +70,8 @@ pub(super) fn callback_url(cx: &Cx) -> String {
 fn provider(cx: &Cx, name: &str) -> Result<(usize, Provider, Dialect, Client), Error> {
     let found = cx.portal.settings.providers.named(name);
     let (at, provider, dialect) = found.ok_or_else(|| Error::invalid("provider", "is not offered here"))?;
-    let back = RedirectUrl::new(callback_url(cx)).map_err(failed)?;
-    let client = Client::new(ClientId::new(provider.client_id.clone())).set_redirect_uri(back);
+    let redirect_url = RedirectUrl::new(callback_url(cx)).map_err(failed)?;
+    let client = Client::new(ClientId::new(provider.client_id.clone())).set_redirect_uri(redirect_url);
     Ok((at, provider.clone(), dialect.clone(), client))
 }
 

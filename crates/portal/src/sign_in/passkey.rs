@@ -28,9 +28,9 @@ pub fn is_answered(cx: &Cx) -> bool {
     !cx.form().get("client_data").is_empty()
 }
 
-/// The page that asks the device, and then posts its response with the `kept` fields of this form.
-pub fn prompt(cx: &Cx, answer: &v1::PasskeyOptionsResponse, kept: &[&str], mut values: Value) -> Reply {
-    let fields = Vec::from_iter(kept.iter().map(|name| (*name, cx.form().get(name))));
+/// The page that asks the device, and then posts its response with the `kept_fields` of this form.
+pub fn prompt(cx: &Cx, answer: &v1::PasskeyOptionsResponse, kept_fields: &[&str], mut values: Value) -> Reply {
+    let fields = Vec::from_iter(kept_fields.iter().map(|name| (*name, cx.form().get(name))));
     values["options"] = json!(answer.options);
     values["fields"] = json!(fields);
     cx.page("sign_in/passkey.html", values)
@@ -56,8 +56,8 @@ fn assertion(cx: &Cx) -> Result<v1::PasskeyRequest, Error> {
 pub(super) async fn sign_in(cx: &Cx, next: &str) -> Reply {
     if !is_answered(cx) {
         let answer = challenge(cx, typed(cx)).await?;
-        let kept = ["port", "agency", "user", "consent", "next"];
-        return prompt(cx, &answer, &kept, json!({ "me": null, "cancel": "/sign-in" }));
+        let kept_fields = ["port", "agency", "user", "consent", "next"];
+        return prompt(cx, &answer, &kept_fields, json!({ "me": null, "cancel": "/sign-in" }));
     }
     let request = v1::PasskeyRequest { banner_sha256: banner_digest(cx), ..assertion(cx)? };
     begin(cx, typed(cx), passkeys::LOG_ON, request).await?;

@@ -30,7 +30,7 @@ pub fn local(url: &str) -> &str {
 }
 
 /// Shows the sign-in or unlock page in place of the requested one.
-pub fn interrupt(cx: &Cx, why: &Error) -> Reply {
+pub fn interrupt(cx: &Cx, error: &Error) -> Reply {
     let user = cx.session().ok().map(|session| session.user);
     let (url, form) = match cx.head.uri.path() {
         "/lock" | "/unlock" | "/active" | "/sign-in" | CALLBACK => (cx.form().get("back"), None),
@@ -40,13 +40,13 @@ pub fn interrupt(cx: &Cx, why: &Error) -> Reply {
         _ => (cx.url(), Some(cx.form().clone())),
     };
     let next = cx.portal.sealer.seal(PURPOSE, &Interrupted { user, url: local(url).into(), form, at: cx.now() })?;
-    if matches!(why, Error::SignIn) {
+    if matches!(error, Error::SignIn) {
         return sign_in_page(cx, &next);
     }
-    cx.visitor().session.iter_mut().for_each(|session| session.locked |= matches!(why, Error::Locked));
+    cx.visitor().session.iter_mut().for_each(|session| session.locked |= matches!(error, Error::Locked));
     let mut values = lock::values(cx, &next);
     values["form"] = json!({});
-    values["needs_passkey"] = matches!(why, Error::Passkey).into();
+    values["needs_passkey"] = matches!(error, Error::Passkey).into();
     Ok((StatusCode::UNAUTHORIZED, cx.page(UNLOCK, values)?).into_response())
 }
 
@@ -62,7 +62,7 @@ pub(super) fn sign_in_page(cx: &Cx, next: &str) -> Reply {
 pub(super) fn resume(cx: &Cx, next: &str) -> Reply {
     let user = cx.session()?.user;
     let is_own =
-        |it: &Interrupted| it.user.as_ref().is_none_or(|of| *of == user) && cx.now().since(it.at) < TOTAL_MAX_MS;
+        |it: &Interrupted| it.user.as_ref().is_none_or(|owner| *owner == user) && cx.now().since(it.at) < TOTAL_MAX_MS;
     match cx.portal.sealer.open(PURPOSE, next).filter(is_own) {
         None => cx.redirect("/"),
         Some(Interrupted { url, form: None, .. }) => cx.redirect(&url),

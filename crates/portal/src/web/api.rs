@@ -102,13 +102,13 @@ impl Cx {
             let method =
                 self.portal.methods.0.get(path).ok_or_else(|| Error::internal(format!("unknown call {path}")))?;
             let id = method.input().get_field_by_name("request_id").map(|_| {
-                let of_form = self
+                let form_request_id = self
                     .form()
                     .get("request_id")
                     .parse()
                     .ok()
                     .filter(|_| !self.has_written.swap(true, Ordering::Relaxed));
-                let id: RequestId = of_form.unwrap_or_else(|| client.new_request_id());
+                let id: RequestId = form_request_id.unwrap_or_else(|| client.new_request_id());
                 request["request_id"] = json!(id);
                 id
             });
@@ -122,8 +122,8 @@ impl Cx {
             let answer = client.call_encoded(path, message.into(), id, signature).await.map_err(|mut error| {
                 // If an earlier attempt of this form had an unknown outcome, an outage now leaves it unknown, so the
                 // form must keep its request id.
-                let is_of_form = id.is_some_and(|id| id.to_string() == self.form().get("request_id"));
-                let is_resent = is_of_form && !self.form().get("unsettled").is_empty();
+                let is_form_request = id.is_some_and(|id| id.to_string() == self.form().get("request_id"));
+                let is_resent = is_form_request && !self.form().get("unsettled").is_empty();
                 error.outcome_unknown |= is_resent && error.kind == client::ErrorKind::Unavailable;
                 error
             })?;

@@ -22,9 +22,9 @@ static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/assets");
 pub struct Assets(Mutex<BTreeMap<String, (String, Option<Bytes>)>>);
 
 fn prepare(content: &[u8]) -> (String, Option<Bytes>) {
-    let mut packed = Vec::new();
-    let read = flate2::read::GzEncoder::new(content, flate2::Compression::default()).read_to_end(&mut packed);
-    (format!("W/\"{}\"", to_hex(&Sha256::digest(content)[..8])), read.ok().map(|_| packed.into()))
+    let mut gzipped = Vec::new();
+    let read = flate2::read::GzEncoder::new(content, flate2::Compression::default()).read_to_end(&mut gzipped);
+    (format!("W/\"{}\"", to_hex(&Sha256::digest(content)[..8])), read.ok().map(|_| gzipped.into()))
 }
 
 pub async fn serve(State(portal): State<Arc<Portal>>, Path(path): Path<String>, request: HeaderMap) -> Response {
@@ -43,7 +43,7 @@ pub async fn serve(State(portal): State<Arc<Portal>>, Path(path): Path<String>, 
         return ([(header::CONTENT_TYPE, media_type)], content).into_response();
     }
     let mut cache = portal.assets.0.lock().unwrap_or_else(PoisonError::into_inner);
-    let (tag, packed) =
+    let (tag, gzipped) =
         cache.entry(file.path().display().to_string()).or_insert_with(|| prepare(file.contents())).clone();
     let has = |name, part: &str| request.get(name).and_then(|it| it.to_str().ok()).is_some_and(|it| it.contains(part));
     let headers = [
@@ -52,9 +52,9 @@ pub async fn serve(State(portal): State<Arc<Portal>>, Path(path): Path<String>, 
         (header::ETAG, &tag),
         (header::VARY, "accept-encoding"),
     ];
-    match packed.filter(|_| has(header::ACCEPT_ENCODING, "gzip")) {
+    match gzipped.filter(|_| has(header::ACCEPT_ENCODING, "gzip")) {
         _ if has(header::IF_NONE_MATCH, &tag) => (StatusCode::NOT_MODIFIED, headers).into_response(),
-        Some(packed) => (headers, [(header::CONTENT_ENCODING, "gzip")], packed).into_response(),
+        Some(gzipped) => (headers, [(header::CONTENT_ENCODING, "gzip")], gzipped).into_response(),
         None => (headers, file.contents()).into_response(),
     }
 }

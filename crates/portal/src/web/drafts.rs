@@ -8,8 +8,8 @@ impl Cx {
     /// The draft key for a new session. The previous key is reused only for the same user, and only if they did not
     /// sign out, so unsent input survives a session timeout but not a sign-out or a change of user.
     pub fn draft_key_for(&self, user: &str, agency: &str) -> String {
-        let own = self.session().ok().filter(|it| it.user == user && it.agency == agency && !it.draft_key.is_empty());
-        own.map_or_else(|| self.portal.random(), |it| it.draft_key)
+        let same_user = self.session().ok().filter(|it| it.user == user && it.agency == agency && !it.draft_key.is_empty());
+        same_user.map_or_else(|| self.portal.random(), |it| it.draft_key)
     }
 
     /// The values of `drafts.html`. The key is withheld from a locked or idle session. Idle time is checked here

@@ -12,7 +12,7 @@ use table::OutputFormat;
 use super::Error;
 
 const FIELDS_MAX: usize = 6_000;
-const ARRIVAL: Duration = Duration::from_secs(60);
+const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The values of a page's inputs. In a view they replace the request's fields, so that a link cannot fill in the form.
 #[derive(Default, Serialize)]
@@ -95,7 +95,7 @@ impl Form {
     }
 
     pub(super) async fn read(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Self, Error> {
-        let bytes = tokio::time::timeout(ARRIVAL, axum::body::to_bytes(body, bytes_max)).await;
+        let bytes = tokio::time::timeout(BODY_TIMEOUT, axum::body::to_bytes(body, bytes_max)).await;
         let bytes = bytes.map_err(|_| unreadable("it did not arrive within a minute"))?.map_err(|_| {
             let text =
                 format!("The request is larger than {} kB, or was interrupted. Nothing was saved.", bytes_max / 1000);

@@ -43,7 +43,7 @@ pub fn label(code: &str) -> String {
     let (outer, last) = code.rsplit_once('.').unwrap_or(("", code));
     let name = capitalised(&numbered(last).unwrap_or_else(|| words(last)));
     match outer.rsplit('.').find_map(numbered) {
-        Some(place) => format!("{name} ({place})"),
+        Some(list_entry) => format!("{name} ({list_entry})"),
         None => name,
     }
 }
@@ -68,13 +68,13 @@ fn words(code: &str) -> String {
 /// `people[0]` as `person 1`.
 fn numbered(segment: &str) -> Option<String> {
     let (list, index) = segment.strip_suffix(']')?.split_once('[')?;
-    let one = match list {
+    let singular = match list {
         "people" => "person".into(),
         "addresses" => "address".into(),
         _ if list.ends_with("ies") => format!("{}y", list.trim_end_matches("ies")),
         _ => words(list.strip_suffix('s').unwrap_or(list)),
     };
-    Some(format!("{one} {}", index.parse::<u16>().ok()?.checked_add(1)?))
+    Some(format!("{singular} {}", index.parse::<u16>().ok()?.checked_add(1)?))
 }
 
 /// What a function lets its holder do.

@@ -119,8 +119,8 @@ mod tests {
         let desk = serde_json::json!({ "counts": { "flights": { "count": 7 } }, "topics": { "arriving": "flights" }, "arriving": arriving });
         let page =
             Templates::new(None).render("home/arriving.html", &serde_json::json!({ "desk": desk })).expect("renders");
-        let places = ["ZZ7", "Officer safety", "ZZ1"].map(|text| page.find(text).expect(text));
-        assert!(places.is_sorted() && !page.contains("ZZ6"), "{page}");
+        let positions = ["ZZ7", "Officer safety", "ZZ1"].map(|text| page.find(text).expect(text));
+        assert!(positions.is_sorted() && !page.contains("ZZ6"), "{page}");
     }
 
     #[test]

@@ -64,8 +64,8 @@ impl Cx {
 
 /// As on the nodes, a port for which the table names no zone keeps its built-in one. Empty if it has none.
 fn zone_of(port: &str, table: &v1::ReferenceTable) -> String {
-    let own = table.entries.iter().filter(|entry| entry.code.eq_ignore_ascii_case(port));
-    match own.flat_map(|entry| &entry.fields).find(|field| field.name == TIME_ZONE) {
+    let port_entries = table.entries.iter().filter(|entry| entry.code.eq_ignore_ascii_case(port));
+    match port_entries.flat_map(|entry| &entry.fields).find(|field| field.name == TIME_ZONE) {
         Some(zone) => zone.value.trim().into(),
         None => {
             let ports = built_in(TableName::Ports);

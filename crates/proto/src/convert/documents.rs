@@ -10,7 +10,7 @@ use super::{date_from, optional};
 use crate::v1;
 
 /// A code, if there is one.
-macro_rules! stated {
+macro_rules! optional_code {
     ($kind:ident, $field:expr, $text:expr) => {
         match optional($text) {
             Some(text) => Some(coded!($kind, $field, text)?),
@@ -61,14 +61,14 @@ pub fn travel_document_from(message: v1::TravelDocument, at: UnixMillis) -> Resu
             None => None,
         },
         birth_date: date_from("birth_date", &birth_date)?,
-        sex: stated!(Sex, "sex", sex),
+        sex: optional_code!(Sex, "sex", sex),
         issued: date_from("issued", &issued)?,
         expires: date_from("expires", &expires)?,
-        status: stated!(DocumentStatus, "status", status).unwrap_or(DocumentStatus::Valid),
+        status: optional_code!(DocumentStatus, "status", status).unwrap_or(DocumentStatus::Valid),
         status_since: date_from("status_since", &status_since)?,
         reported_by: optional(reported_by),
         visa_class: optional(visa_class),
-        visa_entries: stated!(VisaEntries, "visa_entries", entries_code(visa_entries)),
+        visa_entries: optional_code!(VisaEntries, "visa_entries", entries_code(visa_entries)),
     };
     document.validate()?;
     document.validate_at(at)?;
@@ -127,14 +127,14 @@ mod tests {
         let document = travel_document_from(visa(), NOW).expect("a visa");
         assert_eq!((document.country.as_str(), document.nationality.as_deref()), ("USA", Some("RUS")));
         assert_eq!(travel_document_from(travel_document_to(&document), NOW), Ok(document));
-        let least = v1::TravelDocument {
+        let minimal = v1::TravelDocument {
             kind: "passport".into(),
             number: "1".into(),
             country: "SWE".into(),
             ..Default::default()
         };
-        let least = travel_document_from(least, NOW).expect("enough");
-        assert_eq!(least, TravelDocument::new(TravelDocumentKind::Passport, "1", "SWE"));
+        let minimal = travel_document_from(minimal, NOW).expect("enough");
+        assert_eq!(minimal, TravelDocument::new(TravelDocumentKind::Passport, "1", "SWE"));
     }
 
     #[test]

@@ -19,15 +19,15 @@ use crate::v1;
 
 /// Parses what the bootstrap creates. The founders' personal data is left empty: the node encrypts it.
 pub fn founding_from(message: &v1::FoundRequest, stamp: &Stamp) -> Result<Founding, Invalid> {
-    let of = message.agency.as_ref().ok_or_else(|| Invalid::new("agency", "is missing".into()))?;
-    let id = agency("agency.id", &of.id)?;
+    let wire_agency = message.agency.as_ref().ok_or_else(|| Invalid::new("agency", "is missing".into()))?;
+    let id = agency("agency.id", &wire_agency.id)?;
     let national = "agency.national_control_officers";
     let agency = Agency {
         id: id.clone(),
-        name: of.name.clone(),
+        name: wire_agency.name.clone(),
         external: false,
         operator: true,
-        national: set(national, &of.national_control_officers, SUPERIORS_MAX, |text| user(national, text))?,
+        national: set(national, &wire_agency.national_control_officers, SUPERIORS_MAX, |text| user(national, text))?,
         accepts_level_one: true,
         active: true,
         epoch: 0,
@@ -56,22 +56,22 @@ fn role_from(message: &v1::FoundingRole, stamp: &Stamp) -> Result<Role, Invalid>
 }
 
 /// Parses a completion date as the start of that day in UTC.
-fn passed(field: &str, text: &str) -> Result<UnixMillis, Invalid> {
+fn completion_date(field: &str, text: &str) -> Result<UnixMillis, Invalid> {
     UnixMillis::of_day(text).ok_or_else(|| Invalid::new(field, "must be a day: 2026-01-31".into()))
 }
 
 fn founder_from(message: &v1::Founder, agency: &AgencyId, stamp: &Stamp) -> Result<Profile, Invalid> {
     let background = Background {
         kind: coded!(BackgroundKind, "investigation", message.investigation)?,
-        completed: passed("investigation_completed", &message.investigation_completed)?,
+        completed: completion_date("investigation_completed", &message.investigation_completed)?,
         adjudicated: true,
     };
     let ncic = Some(message.ncic_passed.as_str()).filter(|text| !text.is_empty());
     let standing = Standing {
         background: Some(background),
         opr_hold: false,
-        course_passed: Some(passed("course_passed", &message.course_passed)?),
-        ncic_passed: ncic.map(|text| passed("ncic_passed", text)).transpose()?,
+        course_passed: Some(completion_date("course_passed", &message.course_passed)?),
+        ncic_passed: ncic.map(|text| completion_date("ncic_passed", text)).transpose()?,
         certified_at: Some(stamp.at),
         national: !message.foreign_service_national,
         foreign_service_national: message.foreign_service_national,
@@ -81,14 +81,14 @@ fn founder_from(message: &v1::Founder, agency: &AgencyId, stamp: &Stamp) -> Resu
     let right =
         |function: Function, dataset: &Dataset| AssignRight { function, agency: agency.clone(), dataset: *dataset };
     let assigns = functions("assigns", &message.assigns)?;
-    let above = Some(message.control_officer.as_str()).filter(|text| !text.is_empty());
+    let officer_id = Some(message.control_officer.as_str()).filter(|text| !text.is_empty());
     Ok(Profile {
         user: user("user", &message.user)?,
         agency: agency.clone(),
         category: coded!(Category, "category", message.category)?,
         state: AccountState::Active(stamp.clone()),
         standing,
-        control_officer: above.map(|text| user("control_officer", text)).transpose()?,
+        control_officer: officer_id.map(|text| user("control_officer", text)).transpose()?,
         supervisors: supervisors(&message.supervisors)?,
         stations: stations(&message.stations)?,
         roles: roles.into_iter().map(|role| (role, stamp.clone())).collect(),

@@ -149,8 +149,8 @@ pub fn summary(fact: &Fact) -> String {
         Fact::Test(it) => {
             let outcome = if it.passed { "Passed" } else { "Failed" };
             let score = it.score.map(|score| format!(" with {score}%")).unwrap_or_default();
-            let place = it.course_version.map_or("taken elsewhere".into(), |version| format!("version {version}"));
-            format!("{outcome} the {} test{score} on {} ({place})", it.course, day(it.taken))
+            let origin = it.course_version.map_or("taken elsewhere".into(), |version| format!("version {version}"));
+            format!("{outcome} the {} test{score} on {} ({origin})", it.course, day(it.taken))
         }
         Fact::Acknowledged(UserNotice::OwnData) => "Read the notice about users' data".into(),
         Fact::Acknowledged(UserNotice::LevelOne) => "Agreed that level 1 is visible to all users".into(),

@@ -36,12 +36,12 @@ pub(super) fn set<T: Ord>(
     field: &str,
     texts: &[String],
     max: usize,
-    one: impl Fn(&str) -> Result<T, Invalid>,
+    parse: impl Fn(&str) -> Result<T, Invalid>,
 ) -> Result<BTreeSet<T>, Invalid> {
     if texts.len() > max {
         return Err(Invalid::new(field, format!("has {} entries, at most {max} are allowed", texts.len())));
     }
-    texts.iter().map(|text| one(text)).collect()
+    texts.iter().map(|text| parse(text)).collect()
 }
 
 /// 32 bytes in a field.
@@ -248,7 +248,7 @@ pub fn memorandum_terms_from(message: Option<v1::MemorandumTerms>) -> Result<Mem
         let users = set("to_users", &message.to_users, MEMORANDUM_USERS_MAX, |text| user("to_users", text))?;
         let grantee = match (message.to_agency.as_str(), users.is_empty()) {
             ("", _) => Grantee::Users(users),
-            (of, true) => Grantee::Agency(agency("to_agency", of)?),
+            (agency_id, true) => Grantee::Agency(agency("to_agency", agency_id)?),
             (_, false) => {
                 return Err(Invalid::new(
                     "to_users",

@@ -51,16 +51,16 @@ fn message_of(right: &AssignRight) -> v1::AssignRight {
 #[test]
 fn every_change_of_an_account_is_read() {
     let assignment = || v1::Assignment { function: "record-view".into(), from: AT.rfc3339(), to: "2027-02-01".into() };
-    let meant = Assignment { function: Function::RecordView, from: AT, to: UnixMillis(1_801_440_000_000) };
+    let parsed_assignment = Assignment { function: Function::RecordView, from: AT, to: UnixMillis(1_801_440_000_000) };
     let fact = |fact| Change::Standing(v1::StandingFact { fact: Some(fact) });
     let background = v1::Background { kind: "bi".into(), completed: "2027-01-15".into(), adjudicated: true };
-    let found = Background { kind: BackgroundKind::Full, completed: DAY, adjudicated: true };
+    let parsed_background = Background { kind: BackgroundKind::Full, completed: DAY, adjudicated: true };
     let nationality = v1::Nationality { national: false, foreign_service_national: true };
     let superiors = v1::Superiors { control_officer: "sco".into(), supervisors: vec!["boss".into()] };
-    let above = Superiors { control_officer: user_id("sco"), supervisors: BTreeSet::from([user_id("boss")]) };
+    let parsed_superiors = Superiors { control_officer: user_id("sco"), supervisors: BTreeSet::from([user_id("boss")]) };
     let cases = [
         (Change::Approve(v1::Nothing {}), UserChange::Approve(())),
-        (fact(Fact::Background(background)), UserChange::Standing(StandingFact::Background(found))),
+        (fact(Fact::Background(background)), UserChange::Standing(StandingFact::Background(parsed_background))),
         (fact(Fact::Course(AT.rfc3339())), UserChange::Standing(StandingFact::Course(AT))),
         (fact(Fact::Ncic(AT.rfc3339())), UserChange::Standing(StandingFact::Ncic(AT))),
         (fact(Fact::OprHold(true)), UserChange::Standing(StandingFact::OprHold(true))),
@@ -77,7 +77,7 @@ fn every_change_of_an_account_is_read() {
         (Change::Close(v1::Nothing {}), UserChange::Close(())),
         (Change::Unlock(v1::Nothing {}), UserChange::Unlock(())),
         (Change::Enrol(vec![7; 32]), UserChange::Enrol([7; 32])),
-        (Change::Superiors(superiors), UserChange::Superiors(above)),
+        (Change::Superiors(superiors), UserChange::Superiors(parsed_superiors)),
         (
             Change::Stations(v1::Stations { stations: vec!["2404".into(), "2404".into()] }),
             UserChange::Stations(BTreeSet::from([PortId::new("2404").expect("code")])),
@@ -90,8 +90,8 @@ fn every_change_of_an_account_is_read() {
             Change::Revoke(v1::Grant { what: Some(What::Function("export".into())) }),
             UserChange::Revoke(Grant::Function(Function::Export)),
         ),
-        (Change::OpenTransaction(assignment()), UserChange::OpenTransaction(meant)),
-        (Change::CloseTransaction(assignment()), UserChange::CloseTransaction(meant)),
+        (Change::OpenTransaction(assignment()), UserChange::OpenTransaction(parsed_assignment)),
+        (Change::CloseTransaction(assignment()), UserChange::CloseTransaction(parsed_assignment)),
         (Change::Affirm(v1::Nothing {}), UserChange::Affirm(())),
         (
             Change::Assign(v1::AssignRights { rights: vec![message_of(&right())] }),
@@ -199,8 +199,8 @@ fn an_account_is_shown_in_full_and_its_holder_only_if_decrypted() {
     let closed = change_from(Some(Change::CloseTransaction(shown))).expect("reads");
     assert_eq!(closed, UserChange::CloseTransaction(Assignment { function: Function::Export, from: DAY, to: AT }));
     let personal = Personal { name: "Ann Lee".into(), ..Personal::default() };
-    let opened = user_to(&suspended(), Some(&personal), &[]).personal.expect("opened");
-    assert_eq!(opened, v1::Personal { name: "Ann Lee".into(), ..Default::default() });
+    let decrypted = user_to(&suspended(), Some(&personal), &[]).personal.expect("opened");
+    assert_eq!(decrypted, v1::Personal { name: "Ann Lee".into(), ..Default::default() });
 }
 
 #[test]

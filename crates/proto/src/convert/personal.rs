@@ -41,13 +41,13 @@ pub fn personal_from(message: Option<v1::Personal>) -> Result<Personal, Invalid>
 }
 
 /// Parses edited personal data. A masked number whose last four digits match the stored number means that number.
-pub fn personal_changed(message: Option<v1::Personal>, kept: Option<Ssn>) -> Result<Personal, Invalid> {
+pub fn personal_changed(message: Option<v1::Personal>, stored_ssn: Option<Ssn>) -> Result<Personal, Invalid> {
     let mut message = present("personal", message)?;
-    let Some(kept) = kept.filter(|kept| kept.masked() == message.social_security.trim()) else {
+    let Some(stored_ssn) = stored_ssn.filter(|stored_ssn| stored_ssn.masked() == message.social_security.trim()) else {
         return personal_from(Some(message));
     };
     message.social_security.clear();
-    Ok(Personal { social_security: Some(kept), ..personal_from(Some(message))? })
+    Ok(Personal { social_security: Some(stored_ssn), ..personal_from(Some(message))? })
 }
 
 fn social_security(number: &str) -> Result<Option<Ssn>, Invalid> {
@@ -133,22 +133,22 @@ mod tests {
         let read = personal_from(Some(whole())).expect("reads");
         let shown = personal_to(&read);
         assert_eq!(shown, v1::Personal { social_security: "***-**-6789".into(), ..whole() });
-        let nobody_else = v1::Personal { name: "Ann Lee".into(), ..Default::default() };
-        assert_eq!(personal_to(&personal_from(Some(nobody_else.clone())).expect("reads")), nobody_else);
+        let name_only = v1::Personal { name: "Ann Lee".into(), ..Default::default() };
+        assert_eq!(personal_to(&personal_from(Some(name_only.clone())).expect("reads")), name_only);
     }
 
     #[test]
     fn a_masked_ssn_resolves_only_to_the_stored_number() {
-        let kept = || Ssn::read("123-45-6789");
-        let changed = |number: &str, kept| {
+        let stored_ssn = || Ssn::read("123-45-6789");
+        let changed = |number: &str, stored_ssn| {
             let message = v1::Personal { social_security: number.into(), ..whole() };
-            personal_changed(Some(message), kept).map(|personal| personal.social_security).map_err(|error| error.field)
+            personal_changed(Some(message), stored_ssn).map(|personal| personal.social_security).map_err(|error| error.field)
         };
-        assert_eq!(changed("***-**-6789", kept()), Ok(kept()));
-        assert_eq!(changed("987-65-4321", kept()), Ok(Ssn::read("987-65-4321")));
-        assert_eq!(changed("", kept()), Ok(None));
-        for (number, kept) in [("***-**-4321", kept()), ("***-**-6789", None)] {
-            assert_eq!(changed(number, kept), Err("personal.social_security".to_string()));
+        assert_eq!(changed("***-**-6789", stored_ssn()), Ok(stored_ssn()));
+        assert_eq!(changed("987-65-4321", stored_ssn()), Ok(Ssn::read("987-65-4321")));
+        assert_eq!(changed("", stored_ssn()), Ok(None));
+        for (number, stored_ssn) in [("***-**-4321", stored_ssn()), ("***-**-6789", None)] {
+            assert_eq!(changed(number, stored_ssn), Err("personal.social_security".to_string()));
         }
     }
 

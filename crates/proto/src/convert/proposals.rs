@@ -85,7 +85,7 @@ pub fn approval_from(request: &v1::ApproveProposalRequest) -> Result<(RecordId, 
     Ok((request.id.parse()?, text.clone()))
 }
 
-/// Reads a bounded list. An error names its place.
+/// Reads a bounded list. An error names the index of the faulty entry.
 fn each<M, T>(field: &str, all: &[M], max: usize, one: impl Fn(&M) -> Result<T, Invalid>) -> Result<Vec<T>, Invalid> {
     bounded(field, all.len(), max)?;
     all.iter().enumerate().map(|(at, it)| one(it).map_err(|error| error.within(&format!("{field}[{at}]")))).collect()

@@ -412,7 +412,7 @@ mod tests {
         Writer { user, agency, written: now, now }
     }
 
-    fn of(subject: &str) -> v1::Subject {
+    fn subject_of_kind(subject: &str) -> v1::Subject {
         let names = vec![v1::Name { kind: "primary".into(), full: "Ivan Petrov".into(), ..Default::default() }];
         v1::Subject { subject: subject.into(), names, ..Default::default() }
     }
@@ -443,13 +443,13 @@ mod tests {
                 addresses: vec![address],
                 violations: vec![violation],
                 narratives: vec![narrative],
-                ..of("person")
+                ..subject_of_kind("person")
             },
-            v1::Subject { business: Some(business), ..of("business") },
-            v1::Subject { vehicle: Some(vehicle), ..of("vehicle") },
-            v1::Subject { vessel: Some(vessel), ..of("vessel") },
-            v1::Subject { aircraft: Some(aircraft), ..of("aircraft") },
-            of("person"),
+            v1::Subject { business: Some(business), ..subject_of_kind("business") },
+            v1::Subject { vehicle: Some(vehicle), ..subject_of_kind("vehicle") },
+            v1::Subject { vessel: Some(vessel), ..subject_of_kind("vessel") },
+            v1::Subject { aircraft: Some(aircraft), ..subject_of_kind("aircraft") },
+            subject_of_kind("person"),
         ] {
             let record = subject_from(message, &writer()).expect("valid");
             let shown = subject_shown(&record);
@@ -461,7 +461,7 @@ mod tests {
     fn omitted_fields_default_to_the_writer_and_the_request_date() {
         let violation = v1::Violation { code: "c".into(), text: "t".into(), ..Default::default() };
         let narrative = v1::Narrative { text: "t".into(), ..Default::default() };
-        let message = v1::Subject { violations: vec![violation], narratives: vec![narrative], ..of("person") };
+        let message = v1::Subject { violations: vec![violation], narratives: vec![narrative], ..subject_of_kind("person") };
         let record = subject_from(message, &writer()).expect("valid");
         let (violation, narrative) = (&record.violations[0], &record.narratives[0]);
         assert_eq!((violation.agency.as_str(), violation.date.to_string().as_str()), ("CBP", "2026-11-27"));
@@ -470,9 +470,9 @@ mod tests {
 
     #[test]
     fn errors_name_their_field() {
-        let person = |person: v1::PersonDetails| v1::Subject { person: Some(person), ..of("person") };
+        let person = |person: v1::PersonDetails| v1::Subject { person: Some(person), ..subject_of_kind("person") };
         for (message, expected) in [
-            (of("ghost"), "subject: unknown code; use one of person"),
+            (subject_of_kind("ghost"), "subject: unknown code; use one of person"),
             (
                 v1::Subject { subject: "vessel".into(), ..person(Default::default()) },
                 "person: is not allowed for a subject of class vessel",
@@ -488,21 +488,21 @@ mod tests {
             (
                 v1::Subject {
                     vehicle: Some(v1::VehicleDetails { year: 70_000, ..Default::default() }),
-                    ..of("vehicle")
+                    ..subject_of_kind("vehicle")
                 },
                 "vehicle.year: is too large",
             ),
             (
                 v1::Subject {
                     violations: vec![v1::Violation { date: "yesterday".into(), ..Default::default() }],
-                    ..of("person")
+                    ..subject_of_kind("person")
                 },
                 "violations[0].date: expected YYYY",
             ),
             (
                 v1::Subject {
                     narratives: vec![v1::Narrative { author: "no one".into(), ..Default::default() }],
-                    ..of("person")
+                    ..subject_of_kind("person")
                 },
                 "narratives[0].author:",
             ),

@@ -54,9 +54,9 @@ impl Formats {
                 let (row, first) = (word(body, 0).unwrap_or(0), word(body, 2).unwrap_or(0));
                 for at in 0..if kind == MUL_RK { body.len().saturating_sub(6) / 6 } else { 1 } {
                     let format = word(body, 4 + 6 * at).and_then(|style| *styles.get(usize::from(style))?);
-                    let place = (sheet, row.into(), u32::from(first) + at as u32);
+                    let cell_key = (sheet, row.into(), u32::from(first) + at as u32);
                     if let Some(format) = format.filter(|_| formats.cells.len() < XLS_CELLS_MAX) {
-                        formats.cells.insert(place, format);
+                        formats.cells.insert(cell_key, format);
                     }
                 }
             }

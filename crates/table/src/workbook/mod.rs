@@ -22,7 +22,7 @@ pub(crate) struct Sheet {
 
 /// Chooses the sheets to convert, and remembers the names of all.
 struct Choice<'a> {
-    /// A name, or a position from 1.
+    /// The sheet that the user asked for: a name, or a position from 1.
     asked: Option<&'a str>,
     names: Vec<String>,
 }

@@ -32,14 +32,14 @@ impl<'a> Rows<'a> {
         Input::from_spool(self.csv.into_inner().map_err(|error| error.into_error())?)
     }
 
-    /// Takes the next cell, row by row.
+    /// Adds the next cell. Cells must arrive row by row.
     pub(super) fn put(&mut self, (row, column): (u32, u32), text: String, merged_to: Option<u32>) -> Result<(), Error> {
         if text.is_empty() {
             return Ok(());
         }
         let column = column as usize;
-        let is_taken = row == self.index && self.cells.get(column).is_some_and(|cell| !cell.is_empty());
-        if row < self.index || is_taken || u64::from(row) >= SHEET_ROWS_MAX || column >= COLUMNS_MAX {
+        let is_occupied = row == self.index && self.cells.get(column).is_some_and(|cell| !cell.is_empty());
+        if row < self.index || is_occupied || u64::from(row) >= SHEET_ROWS_MAX || column >= COLUMNS_MAX {
             return Err(damaged("a cell is out of place"));
         }
         while self.index < row {

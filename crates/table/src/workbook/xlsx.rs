@@ -60,7 +60,7 @@ impl Patterns {
         while let Some((row, column, style)) = cells.next_style_id().map_err(damaged)? {
             if patterns.by_style.get(style).is_some_and(Option::is_some) {
                 match patterns.runs.range_mut((column, 0)..(column, row)).next_back() {
-                    Some((_, (last, same))) if last.checked_add(1) == Some(row) && *same == style => *last = row,
+                    Some((_, (last, run_style))) if last.checked_add(1) == Some(row) && *run_style == style => *last = row,
                     _ => drop(patterns.runs.insert((column, row), (row, style))),
                 }
             }

@@ -58,11 +58,11 @@ pub async fn recall(client: &Client, parties: &[Party], rows: &mut [Row]) {
     let matches = Vec::from_iter(parties.iter().zip(rows.iter()).map(|(party, row)| party.matches(row)));
     let reviews = client.review_rows(matches).await;
     for (row, review) in rows.iter_mut().zip(reviews) {
-        take_over(row, review);
+        apply_earlier_decisions(row, review);
     }
 }
 
-fn take_over(row: &mut Row, review: Review) {
+fn apply_earlier_decisions(row: &mut Row, review: Review) {
     for Cleared { lookout, note, by, at } in answer::add_review(&mut row.screened.answer, review) {
         row.decisions.insert(lookout, Decision { confirmed: false, note, by, at, version: 1, earlier: true });
     }
@@ -143,7 +143,7 @@ mod tests {
             });
             let screened = serde_json::from_value(screened).expect("a row");
             let mut row = Row { screened, decisions: Default::default() };
-            take_over(&mut row, Review::from_iter([("a".to_string(), json!({ "cleared": { "applies": true } }))]));
+            apply_earlier_decisions(&mut row, Review::from_iter([("a".to_string(), json!({ "cleared": { "applies": true } }))]));
             assert_eq!(row.is(Filter::Undecided), more_hits);
             assert_eq!(row.screened.answer["review"]["a"]["cleared"].is_null(), more_hits);
         }

@@ -103,7 +103,7 @@ mod tests {
         assert_eq!(take_part(&mut rest, |_| PART_BYTES_MAX / 3).expect("encodes"), [1, 2]);
         assert_eq!(take_part(&mut rest, |_| PART_BYTES_MAX).expect("encodes"), [3]);
         assert!(rest.is_empty());
-        let places = [0, 1, 2, 3].map(|index| locate([2, 1].into_iter(), index));
-        assert_eq!(places, [Some((0, 0)), Some((0, 1)), Some((1, 0)), None]);
+        let positions = [0, 1, 2, 3].map(|index| locate([2, 1].into_iter(), index));
+        assert_eq!(positions, [Some((0, 0)), Some((0, 1)), Some((1, 0)), None]);
     }
 }

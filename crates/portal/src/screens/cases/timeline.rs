@@ -31,13 +31,13 @@ pub async fn submit(cx: Cx) -> Reply {
 }
 
 pub async fn show(cx: Cx) -> Reply {
-    let (sealed, page) = (cx.form().get("q"), cx.form().get("page"));
-    if sealed.is_empty() {
+    let (encrypted_terms, page) = (cx.form().get("q"), cx.form().get("page"));
+    if encrypted_terms.is_empty() {
         return cx.page(PAGE, ());
     }
-    let form: v1::TimelineRequest = cx.unseal("timeline", sealed)?;
+    let form: v1::TimelineRequest = cx.unseal("timeline", encrypted_terms)?;
     let request = v1::TimelineRequest { page_size: PAGE_SIZE, page_token: page.into(), ..form.clone() };
-    let view = View { form, q: sealed, page, timeline: None };
+    let view = View { form, q: encrypted_terms, page, timeline: None };
     match cx.send(rpc::cases::TIMELINE, request).await {
         Ok(timeline) => cx.page(PAGE, View { timeline: Some(timeline), ..view }),
         Err(error) => cx.page_with_error(PAGE, view, error),

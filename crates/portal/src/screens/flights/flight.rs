@@ -8,7 +8,7 @@ use super::{ROWS, as_travellers, fields, seats};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "flights/flight.html";
-const SEALED: &str = "flight-search";
+const ENCRYPTION_PURPOSE: &str = "flight-search";
 const SEARCH_CHARS_MAX: usize = 100;
 
 #[derive(Default, Serialize)]
@@ -48,7 +48,7 @@ async fn load_by_name(cx: &Cx) -> Result<View, Error> {
 pub async fn show(cx: Cx) -> Reply {
     let search: String = match cx.form().get("q") {
         "" => String::new(),
-        sealed => cx.unseal(SEALED, sealed)?,
+        encrypted => cx.unseal(ENCRYPTION_PURPOSE, encrypted)?,
     };
     cx.page(PAGE, load(&cx, &search).await?)
 }
@@ -60,7 +60,7 @@ pub async fn search(cx: Cx) -> Reply {
         return cx.redirect(path);
     }
     match model::base::text::text("search", search, SEARCH_CHARS_MAX, true) {
-        Ok(()) => cx.redirect(&format!("{path}?q={}", cx.seal(SEALED, &search)?)),
+        Ok(()) => cx.redirect(&format!("{path}?q={}", cx.seal(ENCRYPTION_PURPOSE, &search)?)),
         Err(invalid) => cx.page_with_error(PAGE, load(&cx, "").await?, invalid.into()),
     }
 }

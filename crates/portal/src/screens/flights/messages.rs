@@ -71,7 +71,7 @@ async fn load(cx: &Cx) -> Result<Quarantined, Error> {
     let request = v1::GetQuarantinedRequest { id: cx.param("id").into() };
     let v1::GetQuarantinedResponse { message, edifact, .. } = cx.send(flights::GET_QUARANTINED, request).await?;
     let text = String::from_utf8_lossy(&edifact[..edifact.len().min(SHOWN_BYTES_MAX)]).into_owned();
-    // Editing a cut or wrongly decoded copy would lose travellers or change their names.
+    // Editing a truncated or wrongly decoded copy would lose travellers or change their names.
     let editable = text.as_bytes() == edifact.as_slice() && !edifact.contains(&0);
     Ok(Quarantined { message, text, editable })
 }

@@ -37,19 +37,19 @@ fn rank(seat: &v1::ArrivalSeat) -> usize {
 
 /// None if no seat has a row and a letter.
 pub fn cabin(seats: &[v1::ArrivalSeat]) -> Option<Cabin> {
-    let (mut taken, mut unmapped) = (BTreeMap::<(u8, char), &v1::ArrivalSeat>::new(), 0);
+    let (mut occupied, mut unmapped) = (BTreeMap::<(u8, char), &v1::ArrivalSeat>::new(), 0);
     for seat in seats {
         let Some(at) = position(&seat.seat) else {
             unmapped += 1;
             continue;
         };
-        if taken.get(&at).is_none_or(|other| rank(seat) < rank(other)) {
-            taken.insert(at, seat);
+        if occupied.get(&at).is_none_or(|other| rank(seat) < rank(other)) {
+            occupied.insert(at, seat);
         }
     }
-    let (first, last) = (taken.keys().next()?, taken.keys().next_back()?);
+    let (first, last) = (occupied.keys().next()?, occupied.keys().next_back()?);
     let rows = Vec::from_iter(first.0..=last.0);
-    let mut letters = BTreeSet::from_iter(taken.keys().map(|(_, letter)| *letter));
+    let mut letters = BTreeSet::from_iter(occupied.keys().map(|(_, letter)| *letter));
     let (usual, after_aisle) = match letters.last() {
         Some('A'..='D') => ("ABCD", "C"),
         Some('E' | 'F') => ("ABCDEF", "D"),
@@ -57,7 +57,7 @@ pub fn cabin(seats: &[v1::ArrivalSeat]) -> Option<Cabin> {
     };
     letters.extend(usual.chars());
     let line = |letter: char| {
-        let cells = Vec::from_iter(rows.iter().map(|row| taken.get(&(*row, letter)).copied().cloned()));
+        let cells = Vec::from_iter(rows.iter().map(|row| occupied.get(&(*row, letter)).copied().cloned()));
         Line { letter, after_aisle: after_aisle.contains(letter), cells }
     };
     let lines = Vec::from_iter(letters.into_iter().map(line));

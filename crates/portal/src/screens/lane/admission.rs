@@ -46,24 +46,24 @@ impl Admission {
         let (classes, now) = (classes::options(cx), cx.now());
         let today = cx.local_time().day(&now.rfc3339_seconds()).parse::<PartialDate>().ok();
         let mut rows = Vec::new();
-        for (place, traveller) in party.travellers.iter().enumerate() {
+        for (index, traveller) in party.travellers.iter().enumerate() {
             let zone = mrz::read(&traveller.mrz, now).ok();
             let (born, nationality) =
                 zone.map(|it| (it.birth_date.map(|date| date.to_string()), it.nationality)).unwrap_or_default();
             let (born, nationality) =
                 (corrected(&traveller.birth_date, born), corrected(&traveller.nationality, nationality));
             let age = today.and_then(|today| age(&born, today));
-            let own = answer.and_then(|it| it.travellers.get(place));
-            let proposal = own.and_then(|own| proposed_class(&nationality, own));
-            let verdict = own.and_then(|own| own.verdict.as_ref());
+            let traveller_answer = answer.and_then(|it| it.travellers.get(index));
+            let proposal = traveller_answer.and_then(|traveller_answer| proposed_class(&nationality, traveller_answer));
+            let verdict = traveller_answer.and_then(|traveller_answer| traveller_answer.verdict.as_ref());
             rows.push(Row {
                 age,
                 is_minor: age.is_some_and(|(least, _)| least < ADULT_AGE),
                 is_citizen: class_of_nationality(&nationality).is_some(),
                 proposal: proposal.filter(|class| classes.iter().any(|(code, _)| code == class)),
-                is_go: answer.is_some_and(|answer| is_plain_go(answer, place)),
+                is_go: answer.is_some_and(|answer| is_plain_go(answer, index)),
                 is_compare: verdict.is_some_and(|it| it.state == State::Compare.code()),
-                until: own.and_then(entry_line).map(|it| it.until).filter(|it| !it.is_empty()),
+                until: traveller_answer.and_then(entry_line).map(|it| it.until).filter(|it| !it.is_empty()),
             });
         }
         Self { classes, rows }
@@ -75,9 +75,9 @@ fn corrected(typed: &str, scanned: Option<String>) -> String {
 }
 
 /// Whether a traveller's verdict is GO. COMPARE does not count, although its advice is also `go`.
-fn is_plain_go(answer: &v1::InspectResponse, place: usize) -> bool {
-    let own = answer.travellers.get(place).and_then(|it| it.verdict.as_ref());
-    own.or(answer.verdict.as_ref()).is_some_and(|it| it.state == State::Go.code())
+fn is_plain_go(answer: &v1::InspectResponse, index: usize) -> bool {
+    let traveller_verdict = answer.travellers.get(index).and_then(|it| it.verdict.as_ref());
+    traveller_verdict.or(answer.verdict.as_ref()).is_some_and(|it| it.state == State::Go.code())
 }
 
 /// None for a date that is unreadable or in the future.
@@ -142,8 +142,8 @@ mod tests {
             ("GBR", json!({ "stay": { "open": [stay("WT", 0), stay("F1", 0)] } }), None),
             ("CUB", json!({ "stay": { "open": [stay("PAR", 0)] } }), None),
         ] {
-            let own = serde_json::from_value(answer.clone()).expect("an answer");
-            assert_eq!(proposed_class(nationality, &own).as_deref(), class, "{answer}");
+            let traveller_answer = serde_json::from_value(answer.clone()).expect("an answer");
+            assert_eq!(proposed_class(nationality, &traveller_answer).as_deref(), class, "{answer}");
         }
     }
 
@@ -161,19 +161,19 @@ mod tests {
             );
             let stay = json!({ "open": [{ "class_of_admission": "B1" }] });
             let answer = json!({ "verdict": { "instructions": ["Call the desk", line] }, "stay": stay });
-            let own = serde_json::from_value(answer).expect("an answer");
-            assert_eq!(proposed_class(nationality, &own).as_deref(), proposal, "{outcome}");
-            assert_eq!(entry_line(&own).map(|it| it.until).as_deref(), Some(until));
+            let traveller_answer = serde_json::from_value(answer).expect("an answer");
+            assert_eq!(proposed_class(nationality, &traveller_answer).as_deref(), proposal, "{outcome}");
+            assert_eq!(entry_line(&traveller_answer).map(|it| it.until).as_deref(), Some(until));
         }
     }
 
     #[test]
     fn only_the_state_go_fills_in_a_proposal() {
-        let own = |state: &str| json!({ "verdict": { "advice": "go", "state": state } });
+        let with_state = |state: &str| json!({ "verdict": { "advice": "go", "state": state } });
         let answer =
-            json!({ "verdict": { "state": "compare" }, "travellers": [own("go"), own("compare"), own("new"), {}] });
+            json!({ "verdict": { "state": "compare" }, "travellers": [with_state("go"), with_state("compare"), with_state("new"), {}] });
         let answer = serde_json::from_value(answer).expect("an answer");
-        assert_eq!([0, 1, 2, 3].map(|place| is_plain_go(&answer, place)), [true, false, false, false]);
+        assert_eq!([0, 1, 2, 3].map(|index| is_plain_go(&answer, index)), [true, false, false, false]);
     }
 
     #[test]

@@ -49,8 +49,8 @@ pub async fn check(cx: Cx) -> Reply {
 async fn inspect(cx: &Cx, mut party: Party) -> Result<Checked, Error> {
     party.validate()?;
     // Refuse the check if chip or seal files were lost: without them, the holder of a forged chip would get a GO.
-    if let Some(place) = party.travellers.iter().position(|it| scans::are_lost(cx.form(), it)) {
-        let number = place + 1;
+    if let Some(index) = party.travellers.iter().position(|it| scans::are_lost(cx.form(), it)) {
+        let number = index + 1;
         let text = format!("The chip or seal files of traveller {number} are no longer here. Add them again.");
         return Err(Error::invalid("party", text));
     }
@@ -70,15 +70,15 @@ async fn inspect(cx: &Cx, mut party: Party) -> Result<Checked, Error> {
     let mut answer = send(cx, request, scans).await?;
     // For a typed traveller, the node has also screened the machine readable zone in the chip. Keep that zone, because
     // the decision must be sent with it.
-    for (traveller, own) in party.travellers.iter_mut().zip(&answer.travellers) {
-        if let Some(chip) = own.chip.as_ref().filter(|_| traveller.mrz.is_empty()) {
+    for (traveller, traveller_answer) in party.travellers.iter_mut().zip(&answer.travellers) {
+        if let Some(chip) = traveller_answer.chip.as_ref().filter(|_| traveller.mrz.is_empty()) {
             traveller.mrz.clone_from(&chip.mrz);
         }
     }
     if answer.verdict.is_none() {
         answer.verdict = Some(verdict_of_old_node(&answer));
     }
-    let advised = party.travellers.iter().enumerate().map(|(place, it)| advised(it, place, &answer)).collect();
+    let advised = party.travellers.iter().enumerate().map(|(index, it)| advised(it, index, &answer)).collect();
     let (id, referral) = (answer.encounter.clone(), answer.referral.clone());
     let offline = answer.as_of.as_ref().is_some_and(|it| it.mode == proto::metadata::ISLAND);
     let encounter = Encounter { id, lane, direction, mode, party, advised, referral, offline };
@@ -124,13 +124,13 @@ pub fn is_go(verdict: Option<&v1::Verdict>) -> bool {
     verdict.is_some_and(|it| it.advice == Advice::Go.code())
 }
 
-fn advised(traveller: &Traveller, place: usize, answer: &v1::InspectResponse) -> Advised {
-    let own = answer.travellers.get(place);
-    let scanned = own.and_then(|own| own.document_checks.iter().find(|check| check.field == "name"));
+fn advised(traveller: &Traveller, index: usize, answer: &v1::InspectResponse) -> Advised {
+    let traveller_answer = answer.travellers.get(index);
+    let scanned = traveller_answer.and_then(|traveller_answer| traveller_answer.document_checks.iter().find(|check| check.field == "name"));
     let names = [&*traveller.name, scanned.map_or("", |check| check.value.as_str()), &traveller.document];
     Advised {
         name: names.into_iter().find(|name| !name.is_empty()).unwrap_or("Unreadable document").into(),
-        clear: is_go(own.and_then(|own| own.verdict.as_ref())) || is_go(answer.verdict.as_ref()),
+        clear: is_go(traveller_answer.and_then(|traveller_answer| traveller_answer.verdict.as_ref())) || is_go(answer.verdict.as_ref()),
     }
 }
 

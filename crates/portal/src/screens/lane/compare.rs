@@ -110,8 +110,8 @@ fn by_word(text: &str, other: &str) -> Parts {
 /// Marks the letters and digits that differ from those at the same position in `other`, ignoring punctuation.
 fn by_character(text: &str, other: &str) -> Parts {
     let mut others = other.chars().filter(|it| it.is_alphanumeric());
-    let mut differs = |own: char| others.next().is_none_or(|other| !other.eq_ignore_ascii_case(&own));
-    runs(text.chars().map(|own| (own, own.is_alphanumeric() && differs(own))))
+    let mut differs = |letter: char| others.next().is_none_or(|other| !other.eq_ignore_ascii_case(&letter));
+    runs(text.chars().map(|letter| (letter, letter.is_alphanumeric() && differs(letter))))
 }
 
 /// Joins neighbours with the same flag.

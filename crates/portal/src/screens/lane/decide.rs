@@ -20,7 +20,7 @@ pub const SEALED_AS: &str = "encounter";
 /// is cut off but not operating offline would wait for the call's whole deadline.
 const WAIT: Duration = Duration::from_secs(6);
 
-/// What was checked. The form carries it sealed, so a decision is about exactly these travellers and this advice.
+/// What was checked. The form carries it encrypted, so a decision is about exactly these travellers and this advice.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Encounter {
     pub id: String,
@@ -70,7 +70,7 @@ pub async fn decide(cx: Cx) -> Reply {
 }
 
 async fn record(cx: &Cx, encounter: &Encounter) -> Result<(Vec<v1::Disposition>, v1::DisposeResponse), Error> {
-    let decided = (0..encounter.advised.len()).map(|place| disposition(cx.form(), encounter, place));
+    let decided = (0..encounter.advised.len()).map(|index| disposition(cx.form(), encounter, index));
     let decided = decided.collect::<Result<Vec<_>, _>>()?;
     let Encounter { id, lane, direction, mode, party: Party { plate, conveyance, .. }, .. } = encounter.clone();
     let travellers = decided.clone();
@@ -106,9 +106,9 @@ pub fn admit_until(field: &str, text: &str) -> Result<String, Error> {
     Ok(dates::read_field(field, text)?.unwrap_or_else(|| text.into()))
 }
 
-fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<v1::Disposition, Error> {
-    let [own, class, until] = ["decision", "class", "until"].map(|field| form.get(&format!("{field}-{place}")));
-    let (disposition, class, referral) = match if own.is_empty() { form.get("decision") } else { own } {
+fn disposition(form: &Form, encounter: &Encounter, index: usize) -> Result<v1::Disposition, Error> {
+    let [decision, class, until] = ["decision", "class", "until"].map(|field| form.get(&format!("{field}-{index}")));
+    let (disposition, class, referral) = match if decision.is_empty() { form.get("decision") } else { decision } {
         "admit" if is_checkpoint(&encounter.lane) => (Stop::Released.code(), "", ""),
         "refuse" if is_checkpoint(&encounter.lane) => (Stop::Held.code(), "", ""),
         _ if is_checkpoint(&encounter.lane) => return Err(Error::invalid("decision", "must be to release or to hold")),
@@ -121,11 +121,11 @@ fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<v1::D
     };
     let until = if disposition == "admitted" { until } else { "" };
     Ok(v1::Disposition {
-        traveller: encounter.party.travellers.get(place).map(Traveller::to_message),
+        traveller: encounter.party.travellers.get(index).map(Traveller::to_message),
         disposition: disposition.into(),
         class_of_admission: class.into(),
         referral: referral.into(),
         comment: form.get("comment").into(),
-        admit_until: admit_until(&format!("travellers[{place}].admit_until"), until)?,
+        admit_until: admit_until(&format!("travellers[{index}].admit_until"), until)?,
     })
 }

@@ -21,7 +21,7 @@ const SEALED_AS: &str = "faces";
 /// The maximum number of lookouts that `Faces.Photographs` accepts.
 const LOOKOUTS_MAX: usize = 16;
 
-/// Where one traveller's photographs are. The page carries it sealed.
+/// Where one traveller's photographs are. The page carries it encrypted.
 #[derive(Serialize, Deserialize)]
 struct Sources {
     encounter: String,
@@ -66,23 +66,23 @@ struct View {
 /// For each traveller, what the page needs to load their photographs; None if there are none to load.
 pub fn offer(cx: &Cx, answer: &v1::InspectResponse, encounter: &Encounter) -> Result<Vec<Option<Offer>>, Error> {
     // Records are requested only if the user may view them, because a node's refusal would count towards a suspension.
-    let opens = !encounter.offline && cx.may(Function::RecordView);
+    let may_view_records = !encounter.offline && cx.may(Function::RecordView);
     let mut offers = Vec::new();
-    for (traveller, own) in encounter.party.travellers.iter().zip(&answer.travellers) {
+    for (traveller, traveller_answer) in encounter.party.travellers.iter().zip(&answer.travellers) {
         let chip = scans::face(cx.form(), &traveller.files).map(|group| Chip {
             files: traveller.files.clone(),
             digest: Sha256::digest(group).into(),
-            is_proved: own.chip.as_ref().is_some_and(|it| ChipResult::of(&it.result) == ChipResult::Valid),
-            differs: own.chip.as_ref().is_some_and(|it| ZoneMatch::of(&it.zone) == ZoneMatch::Differs),
+            is_proved: traveller_answer.chip.as_ref().is_some_and(|it| ChipResult::of(&it.result) == ChipResult::Valid),
+            differs: traveller_answer.chip.as_ref().is_some_and(|it| ZoneMatch::of(&it.zone) == ZoneMatch::Differs),
         });
-        let warnings = own.possible.iter().filter(|it| it.action == Action::ArmedAndDangerous.code());
+        let warnings = traveller_answer.possible.iter().filter(|it| it.action == Action::ArmedAndDangerous.code());
         // A hit has no reason if its lookout is hidden from the user, so its photographs are not requested.
-        let hits = own.hits.iter().chain(warnings).filter(|it| opens && !it.reason.is_empty());
-        let crossings = own.crossings.iter().filter(|_| opens && cx.may(Function::QueryHistory));
+        let hits = traveller_answer.hits.iter().chain(warnings).filter(|it| may_view_records && !it.reason.is_empty());
+        let crossings = traveller_answer.crossings.iter().filter(|_| may_view_records && cx.may(Function::QueryHistory));
         let sources = Sources {
             encounter: encounter.id.clone(),
             chip,
-            document: own.document.as_ref().filter(|_| opens).map(|it| it.id.clone()).unwrap_or_default(),
+            document: traveller_answer.document.as_ref().filter(|_| may_view_records).map(|it| it.id.clone()).unwrap_or_default(),
             lookouts: hits.take(LOOKOUTS_MAX).map(|it| (it.id.clone(), it.name.clone())).collect(),
             crossings: crossings.filter(|it| !it.id.is_empty()).map(|it| (it.id.clone(), it.at.clone())).collect(),
         };

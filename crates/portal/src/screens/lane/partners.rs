@@ -29,8 +29,8 @@ pub struct Followed {
 }
 
 pub fn followed(cx: &Cx, mut encounter: Encounter, response: &v1::FollowPartnersResponse) -> Result<Followed, Error> {
-    for (place, advised) in encounter.advised.iter_mut().enumerate() {
-        advised.clear = is_go(response.travellers.get(place));
+    for (index, advised) in encounter.advised.iter_mut().enumerate() {
+        advised.clear = is_go(response.travellers.get(index));
     }
     let sealed = cx.seal(SEALED_AS, &encounter)?;
     Ok(Followed { verdict: response.verdict.clone(), encounter, sealed })

@@ -74,8 +74,8 @@ impl Traveller {
             (zone, "") => format!("{zone}\n"),
             (zone, typed) => format!("{zone}\ncorrection: {typed}\n"),
         };
-        let further = [("redress: ", &self.redress_number), ("visa: ", &self.visa)];
-        let given = further.into_iter().filter(|(_, value)| !value.is_empty());
+        let extra_lines = [("redress: ", &self.redress_number), ("visa: ", &self.visa)];
+        let given = extra_lines.into_iter().filter(|(_, value)| !value.is_empty());
         given.fold(person, |lines, (word, value)| format!("{lines}{word}{value}\n"))
     }
 }
@@ -105,10 +105,10 @@ pub struct Party {
     /// A redress number that is assigned to the latest traveller as soon as there is one.
     #[serde(skip)]
     pub unassigned_redress: Option<String>,
-    /// The place of the traveller whose scan ended on the previous line.
+    /// The index of the traveller whose scan ended on the previous line.
     #[serde(skip)]
     just_scanned: Option<usize>,
-    /// The place of the traveller to whom further lines apply.
+    /// The index of the traveller to whom further lines apply.
     #[serde(skip)]
     latest: Option<usize>,
 }
@@ -154,9 +154,9 @@ impl Party {
     pub fn validate(&self) -> Result<(), Error> {
         let problem = if self.travellers.iter().any(Traveller::lacks_a_line) {
             "A scan is incomplete. Add its missing line, or remove it and scan again.".into()
-        } else if let Some(place) = self.travellers.iter().position(|it| it.name.contains(char::is_numeric)) {
+        } else if let Some(index) = self.travellers.iter().position(|it| it.name.contains(char::is_numeric)) {
             // A plate or a document number that is screened as a name would find nothing.
-            let number = place + 1;
+            let number = index + 1;
             format!("Traveller {number}: a name has no digits; type a date, document number or plate in its own field.")
         } else if self.travellers.is_empty() && self.plate.is_empty() && self.conveyance.is_empty() {
             "Scan a document, or type a traveller or a plate.".into()
@@ -186,7 +186,7 @@ impl Party {
                 );
             }
             Some(("correction:", fields)) => {
-                let scanned = just_scanned.and_then(|place| self.travellers.get_mut(place));
+                let scanned = just_scanned.and_then(|index| self.travellers.get_mut(index));
                 scanned.ok_or("a correction must follow a complete scan")?.type_in(fields);
             }
             _ if line.contains(';') => self.add_typed(line),
@@ -214,7 +214,7 @@ impl Party {
 
     fn owner(&mut self) -> Result<&mut Traveller, &'static str> {
         self.latest
-            .and_then(|place| self.travellers.get_mut(place))
+            .and_then(|index| self.travellers.get_mut(index))
             .ok_or("a visa or files must follow their traveller")
     }
 
@@ -260,23 +260,23 @@ impl Party {
     fn pair(&mut self, scan: &str) -> Option<usize> {
         let zone = verified(scan).filter(|_| self.travellers.len() <= TRAVELLERS_MAX)?;
         let (is_visa, line) = (zone.kind == DocumentKind::Visa, joined(scan));
-        if let Some(place) = self.travellers.iter().position(|it| is_visa && it.visa == line) {
-            return Some(place);
+        if let Some(index) = self.travellers.iter().position(|it| is_visa && it.visa == line) {
+            return Some(index);
         }
         let completes = |other: Mrz| {
             (other.kind == DocumentKind::Visa) != is_visa
                 && other.name == zone.name
                 && other.birth_date == zone.birth_date
         };
-        let place = self.travellers.iter().position(|it| {
+        let index = self.travellers.iter().position(|it| {
             // A visa with typed corrections is not merged into a later passport, to which they would not apply.
             let is_corrected =
                 [&it.name, &it.birth_date, &it.nationality, &it.document].iter().any(|text| !text.is_empty());
             it.visa.is_empty() && (is_visa || !is_corrected) && verified(&it.mrz).is_some_and(completes)
         })?;
-        let holder = self.travellers.get_mut(place)?;
+        let holder = self.travellers.get_mut(index)?;
         holder.visa = if is_visa { line } else { joined(&std::mem::replace(&mut holder.mrz, scan.into())) };
-        Some(place)
+        Some(index)
     }
 
     fn add_typed(&mut self, line: &str) {

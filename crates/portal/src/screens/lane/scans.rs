@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn files_that_did_not_arrive_are_missed() {
+    fn files_that_did_not_arrive_are_reported_as_lost() {
         let party = Party::parse("Ann Lee;\nfiles: a\nBo Ek;\nfiles: b\nCy Oh;").expect("valid");
         let form = form(&[("b", b"\x77")]);
         assert_eq!(Vec::from_iter(party.travellers.iter().map(|it| are_lost(&form, it))), [true, false, false]);

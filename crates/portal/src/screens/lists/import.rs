@@ -28,8 +28,8 @@ struct View {
     layout: Option<Layout>,
     #[serde(skip_serializing_if = "Option::is_none")]
     preview: Option<Imported>,
-    /// The counts of created, updated and removed entries that the preview showed, sealed so that the browser can send
-    /// them back unaltered with the import step.
+    /// The counts of created, updated and removed entries that the preview showed, encrypted so that the browser can
+    /// send them back unaltered with the import step.
     #[serde(skip_serializing_if = "Option::is_none")]
     previewed: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -90,9 +90,9 @@ async fn advance(cx: &Cx, values: &mut View) -> Reply {
         source_of(&list.source)?;
     }
     if step == "import"
-        && let Ok(harm) = cx.unseal(&purpose, cx.form().get("previewed"))
+        && let Ok(previewed_change) = cx.unseal(&purpose, cx.form().get("previewed"))
     {
-        return Ok(run(cx.clone(), list, harm, std::mem::take(values)));
+        return Ok(run(cx.clone(), list, previewed_change, std::mem::take(values)));
     }
     let client = cx.client()?;
     let preview = with_files(cx, move |files| files.import(client, &list, ImportMode::Preview, &|_| {})).await?;
@@ -105,13 +105,13 @@ async fn advance(cx: &Cx, values: &mut View) -> Reply {
 
 /// Imports in a task that outlives the connection. The response streams an HTML comment for each percentage of
 /// progress, and then the page.
-fn run(cx: Cx, list: List, harm: ImportChange, mut values: View) -> Response {
+fn run(cx: Cx, list: List, previewed_change: ImportChange, mut values: View) -> Response {
     let (sender, receiver) = watch::channel(0);
     let task = tokio::spawn(async move {
         // The request's upload permit is released when the response begins, so this task takes its own.
         let _permit = cx.portal.uploads.acquire().await.map_err(Error::internal)?;
         let (client, progress) = (cx.client()?, move |percent| sender.send_modify(|shown| *shown = percent));
-        match with_files(&cx, move |files| files.import(client, &list, ImportMode::Apply(harm), &progress)).await {
+        match with_files(&cx, move |files| files.import(client, &list, ImportMode::Apply(previewed_change), &progress)).await {
             Ok(imported) => values.imported = Some(imported),
             Err(error) => values.stopped = Some(error.view()),
         }

@@ -31,11 +31,11 @@ pub(super) struct Permit {
 impl Streams {
     pub(super) fn enter(&self, user: &str) -> Result<Permit, Error> {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = open.get(user).copied().unwrap_or(0);
-        if own >= USER_STREAMS_MAX || open.values().sum::<usize>() >= STREAMS_MAX {
+        let user_streams = open.get(user).copied().unwrap_or(0);
+        if user_streams >= USER_STREAMS_MAX || open.values().sum::<usize>() >= STREAMS_MAX {
             return Err(Error::Http(StatusCode::TOO_MANY_REQUESTS, "Too many pages are live.".into()));
         }
-        open.insert(user.into(), own + 1);
+        open.insert(user.into(), user_streams + 1);
         Ok(Permit { open: self.open.clone(), user: user.into() })
     }
 
@@ -47,8 +47,8 @@ impl Streams {
 impl Drop for Permit {
     fn drop(&mut self) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(own @ 2..) = open.remove(&self.user) {
-            open.insert(self.user.clone(), own - 1);
+        if let Some(user_streams @ 2..) = open.remove(&self.user) {
+            open.insert(self.user.clone(), user_streams - 1);
         }
     }
 }
@@ -60,12 +60,12 @@ mod tests {
     #[test]
     fn streams_are_limited_for_each_user_and_in_all() {
         let streams = Streams::default();
-        let mut own = Vec::from_iter(std::iter::from_fn(|| streams.enter("ann").ok()));
+        let mut user_streams = Vec::from_iter(std::iter::from_fn(|| streams.enter("ann").ok()));
         let others = Vec::from_iter((0..).map_while(|user: u32| streams.enter(&user.to_string()).ok()));
-        assert_eq!((own.len(), own.len() + others.len()), (USER_STREAMS_MAX, STREAMS_MAX));
-        own.pop();
+        assert_eq!((user_streams.len(), user_streams.len() + others.len()), (USER_STREAMS_MAX, STREAMS_MAX));
+        user_streams.pop();
         assert!(streams.enter("ann").is_ok());
-        drop((own, others));
+        drop((user_streams, others));
         assert!(streams.open.lock().expect("not poisoned").is_empty());
     }
 }

@@ -35,16 +35,16 @@ pub async fn check(cx: &Cx, lookout: &Value) -> Result<Check, Error> {
         Ok(Err(error)) if error.interrupts() => return Err(error),
         Ok(Err(_)) | Err(_) => return Ok(Check::Incomplete),
     };
-    let own = cx.form().get("request_id").parse::<RequestId>().ok().map(|id| RecordId::of_request(id).to_string());
-    Ok(judge(answer, own.as_deref(), &cx.form().all("despite").join(",")))
+    let new_id = cx.form().get("request_id").parse::<RequestId>().ok().map(|id| RecordId::of_request(id).to_string());
+    Ok(judge(answer, new_id.as_deref(), &cx.form().all("despite").join(",")))
 }
 
-/// `own` is the ID of the lookout that this form creates. `ignored` lists the duplicates that the user has seen and
+/// `new_id` is the ID of the lookout that this form creates. `ignored` lists the duplicates that the user has seen and
 /// chosen to ignore.
-fn judge(answer: v1::LookoutDuplicatesResponse, own: Option<&str>, ignored: &str) -> Check {
+fn judge(answer: v1::LookoutDuplicatesResponse, new_id: Option<&str>, ignored: &str) -> Check {
     let ids = Vec::from_iter(answer.duplicates.iter().map(|it| it.record.as_ref().map_or("", |it| it.id.as_str())));
     // A form that is sent twice finds its own lookout. Saving it again changes nothing.
-    let is_repeated = own.is_some_and(|own| ids.contains(&own));
+    let is_repeated = new_id.is_some_and(|id| ids.contains(&id));
     if !is_repeated && ids.iter().any(|id| !ignored.split(',').any(|it| it == *id)) {
         Check::Found(answer)
     } else if answer.unchecked.is_empty() {
@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_lookout_that_the_user_has_not_passed_stops_the_form() {
+    fn only_a_duplicate_that_the_user_has_not_ignored_stops_the_form() {
         let answer = json!({ "duplicates": [{ "record": { "id": "a1" } }, { "record": { "id": "b2" } }] });
         let answer: v1::LookoutDuplicatesResponse = message(&answer).expect("a response");
         assert_eq!(judge(answer.clone(), Some("c3"), "a1"), Check::Found(answer.clone()));

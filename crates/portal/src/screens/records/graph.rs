@@ -59,7 +59,7 @@ pub fn lay_out(nodes: &[v1::LinkedRecord], edges: &[v1::LinkRecord]) -> Graph {
         let Some((&(start, from), &(end, to))) = positions.get(&edge.from).zip(positions.get(&edge.to)) else {
             continue;
         };
-        let side = |own, other| if own <= other { own + BOX_WIDTH } else { own };
+        let side = |x, other_x| if x <= other_x { x + BOX_WIDTH } else { x };
         let ((x1, y1), (x2, y2)) = ((side(start.0, end.0), start.1), (side(end.0, start.0), end.1));
         let bend = if x1 == x2 { x1 + CURVE_OFFSET } else { (x1 + x2) / 2 };
         let (x, y) = ((x1 + x2 + 6 * bend) / 8, (y1 + y2) / 2);

@@ -12,7 +12,8 @@ use crate::web::{Cx, Error, Reply};
 const PAGE: &str = "retention/purge.html";
 const PURPOSE: &str = "purge preview";
 
-/// A preview as far as it was counted. Pages carry it sealed, so a purge has the day, classes and schedule that were shown.
+/// A preview as far as it was counted. Pages carry it encrypted, so a purge uses the day, classes and schedule that
+/// were shown.
 #[derive(Default, Serialize, Deserialize)]
 struct Preview {
     on: String,

@@ -8,11 +8,11 @@ use super::reading::BOX;
 use super::results::{Passage, Results, Row};
 use crate::web::{Cx, Error};
 
-const MARKS: [char; 4] = ['"', '“', '”', '„'];
+const QUOTATION_MARKS: [char; 4] = ['"', '“', '”', '„'];
 
 /// The words between the marks, if the whole text is one quotation.
 pub fn quoted(typed: &str) -> Option<&str> {
-    Some(typed.strip_prefix(MARKS)?.strip_suffix(MARKS)?.trim()).filter(|words| !words.contains(MARKS))
+    Some(typed.strip_prefix(QUOTATION_MARKS)?.strip_suffix(QUOTATION_MARKS)?.trim()).filter(|words| !words.contains(QUOTATION_MARKS))
 }
 
 /// Splits a passage into the text before the phrase, the phrase, and the rest. If the passage writes the phrase

@@ -244,8 +244,8 @@ impl Reading {
     fn take_dates<'a>(&mut self, mut words: &[&'a str]) -> Result<Vec<&'a str>, Error> {
         let mut others = Vec::new();
         'words: while let [first, rest @ ..] = words {
-            for (taken, after) in (1..=3).rev().filter_map(|count| words.split_at_checked(count)) {
-                if let Some(date) = dates::read(BOX, &taken.join(" "))? {
+            for (candidate, after) in (1..=3).rev().filter_map(|count| words.split_at_checked(count)) {
+                if let Some(date) = dates::read(BOX, &candidate.join(" "))? {
                     self.set(BOX, "birth_date", &date)?;
                     others.pop_if(|word: &mut &str| ["born", "dob", "DOB"].contains(&word.trim_end_matches(':')));
                     words = after;

@@ -129,7 +129,7 @@ impl Languages {
     }
 }
 
-/// What stands in braces.
+/// The placeholders of a text: the parts in braces.
 fn placeholders(text: &str) -> BTreeSet<&str> {
     text.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0)).collect()
 }
@@ -143,8 +143,8 @@ mod tests {
     /// The texts that the files of a folder pass to `t`.
     fn used(folder: &Dir<'_>) -> BTreeSet<String> {
         let mut keys = BTreeSet::from_iter(folder.dirs().flat_map(used));
-        let is_own = |path: &Path| path.extension().is_some_and(|it| it == "html" || it == "js");
-        for source in folder.files().filter(|file| is_own(file.path())).filter_map(|file| file.contents_utf8()) {
+        let is_source = |path: &Path| path.extension().is_some_and(|it| it == "html" || it == "js");
+        for source in folder.files().filter(|file| is_source(file.path())).filter_map(|file| file.contents_utf8()) {
             for (at, call) in source.match_indices("t(\"") {
                 if !source[..at].ends_with(|letter: char| letter.is_alphanumeric() || letter == '_') {
                     keys.extend(source[at + call.len()..].split('"').next().map(str::to_owned));

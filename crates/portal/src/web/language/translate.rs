@@ -89,7 +89,7 @@ fn substitute(text: &str, values: &[String]) -> String {
     let mut filled = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let found =
-            piece.split_once('}').and_then(|(place, rest)| Some((values.get(place.parse::<usize>().ok()?)?, rest)));
+            piece.split_once('}').and_then(|(index, rest)| Some((values.get(index.parse::<usize>().ok()?)?, rest)));
         let (value, rest) = found.map_or(("{", piece), |(value, rest)| (value.as_str(), rest));
         filled.push_str(value);
         filled.push_str(rest);

@@ -111,7 +111,7 @@ fn secondary(case: &Case, it: Secondary, created: UnixMillis, now: UnixMillis) -
 }
 
 fn cmir(it: Cmir, party: &[Cmir]) -> v1::CmirDetails {
-    let (own, party) = (it.party_total(&[]), it.party_total(party));
+    let (this_report, party) = (it.party_total(&[]), it.party_total(party));
     let instruments = it.instruments.into_iter().map(|it| v1::Instrument {
         person: it.person,
         kind: it.kind.to_string(),
@@ -127,7 +127,7 @@ fn cmir(it: Cmir, party: &[Cmir]) -> v1::CmirDetails {
         shipment: it.shipment,
         on_behalf_of: it.on_behalf_of,
         instruments: instruments.collect(),
-        total_usd: own.usd.to_string(),
+        total_usd: this_report.usd.to_string(),
         party_usd: party.usd.to_string(),
         report_required: party.report_required,
         undeclared_usd: party.undeclared.to_string(),

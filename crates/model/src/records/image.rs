@@ -68,7 +68,7 @@ impl Image {
         }
         let media_type = match imagesize::image_type(content) {
             Ok(ImageType::Jpeg) => MediaType::Jpeg,
-            Ok(ImageType::Png) if content.starts_with(PNG_BEGINS) => MediaType::Png,
+            Ok(ImageType::Png) if content.starts_with(PNG_PREFIX) => MediaType::Png,
             _ => return Err(wrong("is neither JPEG nor PNG: convert it to one of them".into())),
         };
         let size =
@@ -85,7 +85,7 @@ impl Image {
 
 /// The signature and first chunk of every PNG (ISO/IEC 15948, 5.2 and 5.6). The library checks only four of these
 /// bytes.
-const PNG_BEGINS: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR";
+const PNG_PREFIX: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR";
 
 #[cfg(test)]
 mod tests {
@@ -98,7 +98,7 @@ mod tests {
         b"\xff\xd8\xff\xe0\0\x10JFIF\0\x01\x01\0\0\x01\0\x01\0\0\xff\xc0\0\x0b\x08\x01\xe0\x02\x80\x01\x01\x11\0";
 
     fn png(width: u32, height: u32) -> Vec<u8> {
-        [PNG_BEGINS, &width.to_be_bytes(), &height.to_be_bytes(), &[8, 0, 0, 0, 0]].concat()
+        [PNG_PREFIX, &width.to_be_bytes(), &height.to_be_bytes(), &[8, 0, 0, 0, 0]].concat()
     }
 
     fn read(content: &[u8]) -> Result<Image, Invalid> {
@@ -107,9 +107,9 @@ mod tests {
 
     #[test]
     fn type_and_size_come_from_the_image_header() {
-        let told = |content: &[u8]| read(content).map(|image| (image.media_type, image.width, image.height));
-        assert_eq!(told(JPEG), Ok((MediaType::Jpeg, 640, 480)));
-        assert_eq!(told(&png(3, 2)), Ok((MediaType::Png, 3, 2)));
+        let type_and_size = |content: &[u8]| read(content).map(|image| (image.media_type, image.width, image.height));
+        assert_eq!(type_and_size(JPEG), Ok((MediaType::Jpeg, 640, 480)));
+        assert_eq!(type_and_size(&png(3, 2)), Ok((MediaType::Png, 3, 2)));
         let mut largest = png(1, 1);
         largest.resize(IMAGE_BYTES_MAX, 0);
         assert_eq!(read(&largest).map(|image| image.bytes as usize), Ok(IMAGE_BYTES_MAX));
@@ -138,10 +138,10 @@ mod tests {
     proptest! {
         #[test]
         fn any_bytes_after_the_signature_are_refused_or_within_limits(
-            begins in prop::sample::select(vec![PNG_BEGINS, &JPEG[..3], &JPEG[..22]]),
+            prefix in prop::sample::select(vec![PNG_PREFIX, &JPEG[..3], &JPEG[..22]]),
             rest in prop::collection::vec(prop_oneof![Just(0), Just(0xff), any::<u8>()], 0..64),
         ) {
-            if let Ok(image) = read(&[begins, &rest].concat()) {
+            if let Ok(image) = read(&[prefix, &rest].concat()) {
                 prop_assert!((1..=IMAGE_PIXELS_MAX).contains(&(u64::from(image.width) * u64::from(image.height))));
             }
         }

@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn a_name_without_letters_or_with_too_many_words_is_refused() {
-        let error = person("★★★").validate().expect_err("signs");
+        let error = person("★★★").validate().expect_err("only symbols");
         assert_eq!(error.to_string(), "names[0].full: holds no letter or digit");
         let mut many = person("a");
         many.names = vec![many.names[0].clone(); 128];
@@ -216,7 +216,7 @@ mod tests {
         let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "r");
         let (number, country, state) = ("123-45-6789".to_string(), None, None);
         lookout.documents.push(Document { kind: DocumentKind::SocialSecurity, number, country, state });
-        lookout.validate().expect("is one");
+        lookout.validate().expect("a valid SSN");
         let printed = format!("{lookout:?} {} {}", lookout.display_name(), lookout.documents[0].shown());
         assert!(!printed.contains("123") && !printed.contains("45-") && printed.contains("***-**-6789"), "{printed}");
         lookout.documents[0].number = "***-**-6789".into();

@@ -131,9 +131,9 @@ impl RecordHeader {
     /// The labels for its notes and images, so that they have the same audience. The creator of a level 4 record sees
     /// it without a label, but needs one for attachments that others create.
     pub fn labels_beside(&self) -> Vec<String> {
-        let maker = (self.level == AccessLevel::Four).then(|| Label::User(self.created.by.clone()).to_string());
-        let named = self.labels.iter().filter(|label| Some(*label) != maker.as_ref()).cloned();
-        maker.clone().into_iter().chain(named).take(RECORD_LABELS_MAX).collect()
+        let creator_label = (self.level == AccessLevel::Four).then(|| Label::User(self.created.by.clone()).to_string());
+        let named = self.labels.iter().filter(|label| Some(*label) != creator_label.as_ref()).cloned();
+        creator_label.clone().into_iter().chain(named).take(RECORD_LABELS_MAX).collect()
     }
 
     /// Whether removal needs two people. This holds for subject records and for lookouts that are not from a source

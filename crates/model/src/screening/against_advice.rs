@@ -16,7 +16,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn passing_needs_go_and_turning_back_needs_a_doubt() {
+    fn admitting_needs_the_advice_go_and_refusing_needs_any_other() {
         let against = |disposition| [Advice::Go, Advice::AskAgain, Advice::Refer].map(|it| is_against(it, disposition));
         assert_eq!(against("referred"), [false; 3]);
         assert_eq!(["admitted", "departed", "paroled"].map(against), [[false, true, true]; 3]);

@@ -24,7 +24,7 @@ impl ListSize {
     /// Shorter lists are all treated alike.
     pub const SMALLEST: Self = Self(1 << 14);
 
-    /// The calibration for so many lookouts.
+    /// The calibration for this number of lookouts.
     pub fn of(lookouts: u64) -> Self {
         Self(lookouts.checked_next_power_of_two().unwrap_or(u64::MAX)).max(Self::SMALLEST)
     }

@@ -193,14 +193,14 @@ mod tests {
                 policy("ofac", &["ofac-sdn"], &[], 800_000, true),
             ],
         };
-        let held = |of: Option<&str>, why: &str| {
+        let settings_for = |of: Option<&str>, why: &str| {
             let (weighing, threshold) = policies.hold(of.map(list).as_ref(), &purpose(why));
             (weighing.birth_date, threshold.parts())
         };
-        assert_eq!(held(Some("ofac-sdn"), "visa"), (false, 500_000));
-        assert_eq!(held(Some("ofac-sdn"), "primary"), (true, 800_000));
-        assert_eq!(held(Some("un"), "visa"), (true, 700_000));
-        assert_eq!(held(None, "visa"), (true, 700_000));
+        assert_eq!(settings_for(Some("ofac-sdn"), "visa"), (false, 500_000));
+        assert_eq!(settings_for(Some("ofac-sdn"), "primary"), (true, 800_000));
+        assert_eq!(settings_for(Some("un"), "visa"), (true, 700_000));
+        assert_eq!(settings_for(None, "visa"), (true, 700_000));
     }
 
     #[test]

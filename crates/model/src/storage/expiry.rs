@@ -192,14 +192,14 @@ impl State<'_> {
 
     /// Checks up to `limit` records of some slots, and at least one.
     pub fn unfiled(&self, slots: SlotSet, after: Option<(Dataset, RecordId)>, limit: usize) -> super::Result<Unfiled> {
-        let (mut found, mut completes, mut left) = (Unfiled::default(), Vec::new(), limit.max(1));
+        let (mut found, mut completes, mut remaining) = (Unfiled::default(), Vec::new(), limit.max(1));
         'slots: for slot in slots.iter() {
             let resume = after.filter(|(_, id)| id.slot() == slot);
             for dataset in Dataset::in_use().filter(|dataset| resume.is_none_or(|(first, _)| first <= *dataset)) {
                 let last = resume.filter(|(first, _)| *first == dataset).map(|(_, id)| id);
-                let Page { rows, cut } = self.slot_records(dataset, slot, last, left)?;
-                left -= rows.len();
-                found.after = rows.last().filter(|_| cut || left == 0).map(|last| (dataset, last.header.id));
+                let Page { rows, cut } = self.slot_records(dataset, slot, last, remaining)?;
+                remaining -= rows.len();
+                found.after = rows.last().filter(|_| cut || remaining == 0).map(|last| (dataset, last.header.id));
                 for record in rows {
                     if !self.is_filed(&record.header)? {
                         found.records.push(record);

@@ -16,13 +16,13 @@ pub(super) struct EntryChanges {
     /// For the search index.
     feed: Vec<Change>,
     /// The changes in `feed` that are new versions of a lookout, as opposed to moves between groups.
-    made: Vec<Change>,
+    new_versions: Vec<Change>,
 }
 
 impl EntryChanges {
     pub(super) fn note_version(&mut self, change: Change) {
         self.feed.push(change);
-        self.made.push(change);
+        self.new_versions.push(change);
     }
 
     /// Notes a lookout that moves between groups with its slot. This is no new version, so only the search feed gets
@@ -34,12 +34,12 @@ impl EntryChanges {
 
 impl Overlay<'_> {
     pub(super) fn put_changes(&mut self, index: u64, level: Level, changes: EntryChanges) -> Read<()> {
-        let EntryChanges { feed, made } = changes;
+        let EntryChanges { feed, new_versions } = changes;
         let is_one_row = |changes: &[Change]| changes.len() > 1 && level.has(Feature::ChangeLists);
-        if is_one_row(&made) {
-            self.put(LOOKOUT_CHANGE_LISTS, &index, &ChangeList(made))?;
+        if is_one_row(&new_versions) {
+            self.put(LOOKOUT_CHANGE_LISTS, &index, &ChangeList(new_versions))?;
         } else if level.has(Feature::LookoutChanges) {
-            made.iter().try_for_each(|change| self.put(LOOKOUT_CHANGES, &(index, change.id), &change.version))?;
+            new_versions.iter().try_for_each(|change| self.put(LOOKOUT_CHANGES, &(index, change.id), &change.version))?;
         }
         if is_one_row(&feed) {
             let row = ChangeList(feed).to_row().map_err(|error| ViewError(error.to_string()))?;

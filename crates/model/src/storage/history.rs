@@ -19,7 +19,7 @@ use crate::records::record::{RecordHeader, RecordKind, StoredRecord};
 use crate::storage::view::{Read, Timed, unreadable};
 
 /// The maximum number of crossings in a row. It is part of the stored format.
-const KEPT: usize = 5;
+const ROW_CROSSINGS_MAX: usize = 5;
 
 /// The newest crossings of one token in one group, newest first, each under its own encryption key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ pub struct Recent {
     pub continues_after: Option<Timed>,
 }
 
-fn place(StoredRecord { header, .. }: &StoredRecord) -> Timed {
+fn position_of(StoredRecord { header, .. }: &StoredRecord) -> Timed {
     Timed { at: header.created.at, dataset: header.dataset, id: header.id }
 }
 
@@ -52,8 +52,8 @@ impl Recent {
     pub fn merge(&mut self, other: Self) {
         let end = self.continues_after.into_iter().chain(other.continues_after).min_by_key(|end| end.order());
         self.crossings.extend(other.crossings);
-        self.crossings.retain(|record| end.is_none_or(|end| place(record).order() <= end.order()));
-        self.crossings.sort_by_key(|record| place(record).order());
+        self.crossings.retain(|record| end.is_none_or(|end| position_of(record).order() <= end.order()));
+        self.crossings.sort_by_key(|record| position_of(record).order());
         self.crossings.dedup_by_key(|record| record.header.id);
         self.continues_after = end;
     }
@@ -67,19 +67,19 @@ impl State<'_> {
         for token in tokens.iter().filter(|token| !self.rules_out(&TIMED.prefix(&(**token,)))) {
             match HISTORY.get(self, token)? {
                 Some(HistoryRow { crossings, has_older }) => {
-                    let continues_after = crossings.last().filter(|_| has_older).map(place);
+                    let continues_after = crossings.last().filter(|_| has_older).map(position_of);
                     recent.merge(Recent { crossings, continues_after });
                 }
                 None => without_row.push(*token),
             }
         }
         for token in without_row {
-            let (places, has_older) = self.timeline_start(token)?;
+            let (positions, has_older) = self.timeline_start(token)?;
             let mut crossings = Vec::new();
-            for next in places.iter().filter(|next| recent.crossings.iter().all(|it| it.header.id != next.id)) {
+            for next in positions.iter().filter(|next| recent.crossings.iter().all(|it| it.header.id != next.id)) {
                 crossings.extend(self.record(next.dataset, next.id)?);
             }
-            recent.merge(Recent { crossings, continues_after: places.last().copied().filter(|_| has_older) });
+            recent.merge(Recent { crossings, continues_after: positions.last().copied().filter(|_| has_older) });
         }
         // A row may also hold crossings of slots that are moving into or out of this group, so drop those.
         recent.crossings.retain(|record| slots.contains(record.header.id.slot()));
@@ -88,20 +88,20 @@ impl State<'_> {
 
     /// The positions that belong in a token's row, and whether more follow.
     fn timeline_start(&self, token: Token) -> Result<(Vec<Timed>, bool)> {
-        let mut places = self.timed(token, None, KEPT + 1)?;
-        let has_older = places.len() > KEPT;
-        places.truncate(KEPT);
-        Ok((places, has_older))
+        let mut positions = self.timed(token, None, ROW_CROSSINGS_MAX + 1)?;
+        let has_older = positions.len() > ROW_CROSSINGS_MAX;
+        positions.truncate(ROW_CROSSINGS_MAX);
+        Ok((positions, has_older))
     }
 
     /// A token's row. It reads only the crossings that are not among `unchanged`. A single crossing is not worth a copy.
     fn derive_history(&self, token: Token, mut unchanged: Vec<StoredRecord>) -> Result<Option<HistoryRow>> {
-        let (places, has_older) = self.timeline_start(token)?;
-        if places.len() < 2 {
+        let (positions, has_older) = self.timeline_start(token)?;
+        if positions.len() < 2 {
             return Ok(None);
         }
         let mut crossings = Vec::new();
-        for Timed { dataset, id, .. } in places {
+        for Timed { dataset, id, .. } in positions {
             let record = match unchanged.iter().position(|record| record.header.id == id) {
                 Some(index) => Some(unchanged.swap_remove(index)),
                 None => self.record(dataset, id)?,
@@ -164,8 +164,8 @@ impl Overlay<'_> {
             let old = HISTORY.get(state, &token).map_err(unreadable)?;
             let existed = old.is_some();
             // A purge takes the oldest crossings, which most rows do not hold.
-            let is_hit = old.iter().flat_map(|row| &row.crossings).any(|record| ids.contains(&record.header.id));
-            if level.has(Feature::SelectiveHistoryRefresh) && !has_stored && !is_hit {
+            let is_affected = old.iter().flat_map(|row| &row.crossings).any(|record| ids.contains(&record.header.id));
+            if level.has(Feature::SelectiveHistoryRefresh) && !has_stored && !is_affected {
                 continue;
             }
             if existed || (is_wanted && level.has(Feature::HistoryRows)) {

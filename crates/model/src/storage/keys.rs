@@ -72,7 +72,7 @@ encoders! {
     source_marks(source: &SourceList) = t::SOURCE_MARKS.prefix(&(source.clone(),));
     source_mark(source: &SourceList, id: RecordId) = t::SOURCE_MARKS.key(&(source.clone(), id));
     overrides(dataset: Dataset, id: RecordId) = t::OVERRIDES.prefix(&(dataset, Slotted(id)));
-    override_of(dataset: Dataset, id: RecordId, own: OverrideId) = t::OVERRIDES.key(&(dataset, Slotted(id), own));
+    override_of(dataset: Dataset, id: RecordId, override_id: OverrideId) = t::OVERRIDES.key(&(dataset, Slotted(id), override_id));
     image(dataset: Dataset, id: RecordId) = t::IMAGES.key(&(dataset, Slotted(id)));
     deadline(at: UnixMillis, dataset: Dataset, id: RecordId) = t::DEADLINES.key(&(at, dataset, id));
     mailbox(owner: &UserId) = t::MAILBOXES.key(owner);
@@ -190,9 +190,9 @@ mod tests {
 
     #[test]
     fn an_override_is_keyed_under_its_record_and_is_checked_when_a_state_is_read() {
-        let (id, own) = (RecordId([3; 16]), OverrideId([4; 16]));
-        let key = override_of(Dataset::Tecs, id, own);
-        assert!(key.starts_with(&overrides(Dataset::Tecs, id)) && key.ends_with(&own.0));
+        let (id, override_id) = (RecordId([3; 16]), OverrideId([4; 16]));
+        let key = override_of(Dataset::Tecs, id, override_id);
+        assert!(key.starts_with(&overrides(Dataset::Tecs, id)) && key.ends_with(&override_id.0));
         assert_eq!(key.len(), 37);
         assert!(is_framed(&key));
     }
@@ -264,9 +264,9 @@ mod tests {
         fn keys_sort_in_numeric_order(a: u64, b: u64) {
             let deadline = |at| deadline(UnixMillis(at), Dataset::Tecs, RecordId([7; 16]));
             prop_assert_eq!(deadline(a).cmp(&deadline(b)), a.cmp(&b));
-            let place = |at| Timed { at: UnixMillis(at), dataset: Dataset::Bci, id: RecordId([5; 16]) };
-            prop_assert_eq!(timed(Token([1; 16]), place(a)).cmp(&timed(Token([1; 16]), place(b))), b.cmp(&a));
-            prop_assert_eq!(place(a).order().cmp(&place(b).order()), b.cmp(&a));
+            let position = |at| Timed { at: UnixMillis(at), dataset: Dataset::Bci, id: RecordId([5; 16]) };
+            prop_assert_eq!(timed(Token([1; 16]), position(a)).cmp(&timed(Token([1; 16]), position(b))), b.cmp(&a));
+            prop_assert_eq!(position(a).order().cmp(&position(b).order()), b.cmp(&a));
             prop_assert_eq!(leaf(a).cmp(&leaf(b)), a.cmp(&b));
             prop_assert_eq!(entry(GroupId::Directory, a).cmp(&entry(GroupId::Directory, b)), a.cmp(&b));
         }

@@ -154,7 +154,7 @@ impl State<'_> {
     pub fn is_orphan(&self, dependent: &RecordHeader, of: RecordId) -> Result<bool> {
         let Some(tombstone) = TOMBSTONES.get(self, &Slotted(of))? else { return Ok(false) };
         match self.record(tombstone.dataset, of)? {
-            Some(again) => Ok(dependent.life.written.at < again.header.created.at && !self.is_held(&again.header)?),
+            Some(recreated) => Ok(dependent.life.written.at < recreated.header.created.at && !self.is_held(&recreated.header)?),
             None => Ok(true),
         }
     }

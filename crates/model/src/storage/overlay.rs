@@ -34,7 +34,7 @@ const CACHED: &[&[u8]] = &[
 pub struct Overlay<'a> {
     store: &'a dyn Reader,
     pub(super) changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
-    pub(super) held_anew: Moved,
+    pub(super) held_changes: Moved,
     pub(super) touched: Touched,
     slot_map: Option<&'a SlotMap>,
 }
@@ -42,7 +42,7 @@ pub struct Overlay<'a> {
 impl<'a> Overlay<'a> {
     /// No changes yet.
     pub fn new(store: &'a dyn Reader) -> Self {
-        Self { store, changes: BTreeMap::new(), held_anew: Moved::new(), touched: Touched::default(), slot_map: None }
+        Self { store, changes: BTreeMap::new(), held_changes: Moved::new(), touched: Touched::default(), slot_map: None }
     }
 
     /// Takes the store's slot map from a caller that has already decoded it.
@@ -63,7 +63,7 @@ impl<'a> Overlay<'a> {
 
     /// This batch's changes to the table `HELD`, which has the group's state for each slot that was part of a move.
     pub fn held_anew(&self) -> &Moved {
-        &self.held_anew
+        &self.held_changes
     }
 
     /// The changes as one batch.

@@ -223,11 +223,11 @@ impl State<'_> {
         let stored = Progress::from_iter(
             stored.into_iter().filter(|(slot, it)| slots.contains(*slot) && it.generation == generation),
         );
-        let mut first = Progress::new();
+        let mut initial = Progress::new();
         for slot in slots.iter().filter(|slot| !stored.contains_key(slot)) {
-            first.insert(slot, SlotProgress::start(generation, CHANGE_HEADS.get(self, &slot)?.unwrap_or(0)));
+            initial.insert(slot, SlotProgress::start(generation, CHANGE_HEADS.get(self, &slot)?.unwrap_or(0)));
         }
-        Ok((stored, first))
+        Ok((stored, initial))
     }
 
     /// The next records that need pointers, changes first, as far as a budget goes. It advances `progress` past them,
@@ -319,9 +319,9 @@ impl State<'_> {
             for slot in slots.iter() {
                 let rows = POINTERS.scan_bytes(self, after_tag(POINTERS.tag, &(dataset, slot))).after(after);
                 rows.each(|pointer, _| {
-                    let is_taken = pointer.generation < generation && found.len() < limit;
-                    found.extend(is_taken.then_some(pointer));
-                    is_taken
+                    let is_outdated = pointer.generation < generation && found.len() < limit;
+                    found.extend(is_outdated.then_some(pointer));
+                    is_outdated
                 })?;
                 if found.len() == limit {
                     return Ok(found);

@@ -116,8 +116,8 @@ impl State<'_> {
         if let Some(stored) = stored.filter(|it| (it.purge, it.stage.pass) >= (purge, pass)) {
             return Ok(((stored.purge, stored.stage.pass) == (purge, pass)).then_some(stored));
         }
-        let met = stored.filter(|it| it.purge == purge).map_or(PurgeStage::FIRST, |it| it.stage);
-        let stage = PurgeStage { pass, ..met };
+        let so_far = stored.filter(|it| it.purge == purge).map_or(PurgeStage::FIRST, |it| it.stage);
+        let stage = PurgeStage { pass, ..so_far };
         Ok(Some(PurgeProgress { purge, stage, steps: 0, done: SlotSet::default(), after: None }))
     }
 }

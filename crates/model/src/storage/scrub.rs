@@ -23,14 +23,14 @@ pub type Mark = ((Dataset, SlotId), u64);
 const EVERYWHERE: (Dataset, SlotId) = (Dataset::Tecs, SlotId(SLOTS));
 
 impl Overlay<'_> {
-    /// Marks the place of a row that an entry deletes.
+    /// Marks the dataset and slot of a row that an entry deletes.
     pub(super) fn mark_deletion(&mut self, key: &[u8], index: u64, level: Level) -> Read<()> {
         let table = tables::of(key).filter(|table| level.has(Feature::Scrubbing) && is_of_records(table));
-        let place = table.and_then(|table| match table.slot {
+        let location = table.and_then(|table| match table.slot {
             Slot::AfterDataset => <(Dataset, SlotId)>::read(&mut key.get(table.tag.len()..)?),
             _ => Some((Dataset::Tecs, table.stored_under(key)?)),
         });
-        place.map_or(Ok(()), |place| self.put(UNSCRUBBED, &place, &index))
+        location.map_or(Ok(()), |location| self.put(UNSCRUBBED, &location, &index))
     }
 
     /// Marks everything if a group that reaches level 13 has purged records or moved slots before.
@@ -48,21 +48,21 @@ impl Overlay<'_> {
 impl State<'_> {
     /// All marks. There is at most one for each dataset and slot.
     pub fn unscrubbed(&self) -> Result<Vec<Mark>> {
-        UNSCRUBBED.scan(self).rows(usize::MAX, |place, index| (place, index))
+        UNSCRUBBED.scan(self).rows(usize::MAX, |location, index| (location, index))
     }
 }
 
-/// The key prefixes that cover every row of the records in the marked places. An index that is not stored by slot is
+/// The key prefixes that cover every row of the records in the marked slots. An index that is not stored by slot is
 /// included in full, since any earlier version may have had rows anywhere in it.
 pub fn prefixes(marks: &[Mark]) -> BTreeSet<Vec<u8>> {
     let mut prefixes = BTreeSet::new();
-    for &(place @ (dataset, slot), _) in marks {
-        if place == EVERYWHERE {
+    for &(location @ (dataset, slot), _) in marks {
+        if location == EVERYWHERE {
             return [Vec::new()].into();
         }
         for table in tables::ALL.iter().filter(|table| is_of_records(table)) {
             prefixes.extend(match table.slot {
-                Slot::AfterDataset => Some(after_tag(table.tag, &place)),
+                Slot::AfterDataset => Some(after_tag(table.tag, &location)),
                 Slot::Leading => Some(after_tag(table.tag, &slot)),
                 _ => may_index(table.tag, dataset).then(|| table.tag.to_vec()),
             });

@@ -27,9 +27,9 @@ struct Elsewhere {
 impl Elsewhere {
     /// An error if the row is damaged. Most rows move without being decoded, so this is where the node that has the damage learns of it.
     fn of(key: &[u8], value: &[u8]) -> Result<Self> {
-        let mut of = Self::default();
+        let mut elsewhere = Self::default();
         if !key.starts_with(keys::RECORDS) {
-            return verify_row(key, value).map(|()| of);
+            return verify_row(key, value).map(|()| elsewhere);
         }
         let record: StoredRecord = Value::from_row(key, value)?;
         let header = &record.header;
@@ -38,18 +38,18 @@ impl Elsewhere {
         }
         for table in ALL {
             match table.slot {
-                Slot::Rebuilt(keys) => of.tokens.extend(keys(header)),
-                Slot::Copied(keys) => of.beside.extend(keys(header)),
+                Slot::Rebuilt(keys) => elsewhere.tokens.extend(keys(header)),
+                Slot::Copied(keys) => elsewhere.beside.extend(keys(header)),
                 Slot::Group | Slot::Leading | Slot::AfterDataset | Slot::Addressed => {}
             }
         }
-        of.change = (header.kind == RecordKind::Lookout).then_some(Change {
+        elsewhere.change = (header.kind == RecordKind::Lookout).then_some(Change {
             dataset: header.dataset,
             id: header.id,
             version: header.version,
         });
-        of.header = Some(record.header);
-        Ok(of)
+        elsewhere.header = Some(record.header);
+        Ok(elsewhere)
     }
 
     /// The row, with its optional rows that exist.
@@ -65,7 +65,7 @@ impl Elsewhere {
 /// Whether a row is intact and belongs to a slot.
 pub(crate) fn is_row_of(slot: SlotId, Row { key, value, beside }: &Row) -> bool {
     keys::stored_under(key) == Some(slot)
-        && Elsewhere::of(key, value).is_ok_and(|of| beside.iter().all(|(key, _)| of.beside.contains(key)))
+        && Elsewhere::of(key, value).is_ok_and(|elsewhere| beside.iter().all(|(key, _)| elsewhere.beside.contains(key)))
 }
 
 impl State<'_> {

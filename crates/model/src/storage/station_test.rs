@@ -94,13 +94,13 @@ fn sessions_and_lane_quotas_reach_only_the_stations_of_their_user() {
 
 #[test]
 fn a_copy_has_one_station_and_refuses_the_tables_that_it_lacks() {
-    let (mut directory, own) = (Directory::at(Level::REPAIR), Station::new("2404"));
+    let (mut directory, this_station) = (Directory::at(Level::REPAIR), Station::new("2404"));
     directory.write(vec![session(1, "2404")]);
     let copy = |directory: &Directory, station: Option<&Station>| {
         page_for(GroupId::Directory, station, &directory.0, &[]).expect("reads")
     };
     let mut mirror = MemoryRows::default();
-    mirror.apply(to_batch(MemoryRows::EMPTY, &copy(&directory, Some(&own)).0).expect("reads"));
+    mirror.apply(to_batch(MemoryRows::EMPTY, &copy(&directory, Some(&this_station)).0).expect("reads"));
     let read = |mirror: &MemoryRows| {
         Guarded { rows: mirror, group: GroupId::Directory, is_watch_read: false }.get(&SESSIONS.key(&[1; 32]))
     };
@@ -113,12 +113,12 @@ fn a_copy_has_one_station_and_refuses_the_tables_that_it_lacks() {
 
     // A session that began before the feature level was raised is copied to its station's rows at its next activity.
     directory.write(vec![session(1, "2404"), session(2, "24040")]);
-    assert_eq!(stations(&copy(&directory, Some(&own)).0), [None, Some(own.clone())]);
+    assert_eq!(stations(&copy(&directory, Some(&this_station)).0), [None, Some(this_station.clone())]);
     assert_eq!(stations(&copy(&directory, Some(&Station::new(""))).0), [None]);
     let (all, _) = copy(&directory, None);
     assert!(all.keys().all(|key| !key.starts_with(SESSIONS.tag)));
-    let foreign = Vec::from_iter(all.into_keys().filter(|key| !own.mirrors(key)));
-    assert_eq!((foreign.len(), own.foreign_keys(&directory.0).expect("reads")), (2, foreign));
+    let foreign = Vec::from_iter(all.into_keys().filter(|key| !this_station.mirrors(key)));
+    assert_eq!((foreign.len(), this_station.foreign_keys(&directory.0).expect("reads")), (2, foreign));
 }
 
 #[test]

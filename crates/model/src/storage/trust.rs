@@ -46,7 +46,7 @@ impl Stored for TrustHead {
     const VERSION: u8 = 1;
 }
 
-/// The place of a revocation list among those that replace one another.
+/// The position of a revocation list among those that replace one another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Edition {
     /// A digest of the issuer's name and key identifier.

@@ -19,7 +19,7 @@ const PAGE_ROWS: usize = 4_096;
 const PAGE_BYTES: usize = 256 * 1024;
 
 /// Rows that each copy maintains itself.
-const OWN: &[&[u8]] = &[APPLIED.tag, FEED_TRIMMED.tag, WATCH_HEAD.tag];
+const MAINTAINED_LOCALLY: &[&[u8]] = &[APPLIED.tag, FEED_TRIMMED.tag, WATCH_HEAD.tag];
 /// The tables of a records group that are mirrored whole. None may grow with history, except `OF_IMPORTS`.
 const OF_RECORDS: &[&[u8]] = &[
     LEVEL.tag,
@@ -107,7 +107,7 @@ fn is_document(record: &StoredRecord) -> bool {
 /// Whether a mirror may need a change. The status of a document is encrypted, so all documents count.
 fn is_watched(group: GroupId, key: &[u8], value: Option<&[u8]>) -> Result<bool> {
     if !is_mixed(key) {
-        return Ok(is_in(whole_tables(group), key) && !is_in(OWN, key));
+        return Ok(is_in(whole_tables(group), key) && !is_in(MAINTAINED_LOCALLY, key));
     }
     let Some(value) = value else { return Ok(true) };
     let record = StoredRecord::from_row(key, value)?;
@@ -218,20 +218,20 @@ pub fn to_batch(mirror: &State<'_>, changes: &Changes) -> Result<Batch> {
 #[doc(hidden)]
 pub fn is_erased(state: &State<'_>, key: &[u8], value: &[u8]) -> Result<bool> {
     let Some(Encryption::Rotated(bodies)) = of(key).map(|table| table.encryption) else { return Ok(false) };
-    let (mut left, fence) = (bodies(key, value)?, FENCE.get(state, &())?.unwrap_or_default());
-    if left.iter().any(|it| fence.keys.contains(&it.sealed.key)) {
+    let (mut missing, fence) = (bodies(key, value)?, FENCE.get(state, &())?.unwrap_or_default());
+    if missing.iter().any(|it| fence.keys.contains(&it.sealed.key)) {
         return Ok(true);
     }
-    let mut places = vec![key.to_vec()];
+    let mut row_keys = vec![key.to_vec()];
     if key.starts_with(RECORDS.tag) {
         let header = StoredRecord::from_row(key, value)?.header;
-        places.push(VERSIONS.key(&(header.dataset, Slotted(header.id), header.version)));
+        row_keys.push(VERSIONS.key(&(header.dataset, Slotted(header.id), header.version)));
     }
-    for place in places {
-        let kept = state.get(&place)?.map(|row| bodies(&place, &row)).transpose()?.unwrap_or_default();
-        left.retain(|it| !kept.contains(it));
+    for row_key in row_keys {
+        let stored = state.get(&row_key)?.map(|row| bodies(&row_key, &row)).transpose()?.unwrap_or_default();
+        missing.retain(|it| !stored.contains(it));
     }
-    Ok(!left.is_empty())
+    Ok(!missing.is_empty())
 }
 
 /// A mirror that fails on the rows that it may lack, so that no read mistakes them for absent.
@@ -245,7 +245,7 @@ pub struct Guarded<'a> {
 impl Guarded<'_> {
     fn check(&self, from: &[u8], to: &[u8]) -> Result<()> {
         let within = |tag: &&[u8]| from.starts_with(tag) && (to.starts_with(tag) || to <= &after_prefix(tag)[..]);
-        let is_allowed = whole_tables(self.group).iter().chain(OWN).any(within)
+        let is_allowed = whole_tables(self.group).iter().chain(MAINTAINED_LOCALLY).any(within)
             || (self.is_watch_read && (within(&TOKENS.tag) || is_mixed(from)));
         let is_allowed = is_allowed && !(is_left_out(Level::NEWEST, from) && is_left_out(self.rows.level()?, from));
         is_allowed.then_some(()).ok_or_else(|| StorageError::NotMirrored(of(from).map_or("", |table| table.name)))

@@ -154,7 +154,7 @@ impl Overlay<'_> {
             Write::PutScale(it) => self.put(SCALE, &(), &it),
             Write::PutAuditGroups(it) => self.put(AUDIT_GROUPS, &(), &it),
             Write::PutHeld(slot, it) => {
-                self.held_anew.insert(slot, it);
+                self.held_changes.insert(slot, it);
                 self.put(HELD, &slot, &it)
             }
             Write::PutRow(row) => self.put_row(row, changes),

@@ -82,16 +82,16 @@ fn is_read(path: &str) -> bool {
 
 /// Sends a gRPC call to the first node; a read goes on to the next while nodes are unavailable.
 async fn send(nodes: Vec<Channel>, call: Request) -> Response {
-    let only = nodes.first().filter(|_| !is_read(call.uri().path()));
+    let single_node = nodes.first().filter(|_| !is_read(call.uri().path()));
     // A large message is read first, so that its upload does not count against its deadline.
-    if let Some(node) = only.filter(|_| call.extensions().get::<LargeBody>().is_none()) {
+    if let Some(node) = single_node.filter(|_| call.extensions().get::<LargeBody>().is_none()) {
         return send_once(node.clone(), call).await;
     }
     let (head, body) = call.into_parts();
     let Ok(message) = axum::body::to_bytes(body, MESSAGE_BYTES_MAX + FRAME_HEADER_BYTES).await else {
         return Status::invalid_argument("the message is too large").into_http();
     };
-    if let Some(node) = only {
+    if let Some(node) = single_node {
         return send_once(node.clone(), Request::from_parts(head, message.into())).await;
     }
     let mut response = unavailable().into_http();

@@ -80,8 +80,8 @@ impl Existing {
         if self.users.contains(user) {
             problems.push(Invalid::new("user", format!("{user} exists already; choose another name")));
         }
-        let is_own = invitee.built_in_role().is_none() && check_code("role", role).is_ok();
-        if is_own && self.roles.as_ref().is_some_and(|roles| !roles.contains(role)) {
+        let is_custom = invitee.built_in_role().is_none() && check_code("role", role).is_ok();
+        if is_custom && self.roles.as_ref().is_some_and(|roles| !roles.contains(role)) {
             let built_in = Vec::from_iter(BuiltInRole::ALL.iter().map(ToString::to_string)).join(", ");
             problems.push(Invalid::new("role", format!("there is no role {role}; the built-in ones are {built_in}")));
         }

@@ -134,7 +134,7 @@ fn problems_of(row: &Row, invitee: &Invitee, stated: [Option<&str>; 3], now: Uni
         return vec![fault.to_string()];
     }
     let unread = Vec::from_iter(row.problems.iter().filter(|it| it.kind != ProblemKind::Repaired));
-    let mut further = Vec::from_iter(invitee.problems(now).into_iter().map(|it| (it.field, it.reason)));
+    let mut invalid = Vec::from_iter(invitee.problems(now).into_iter().map(|it| (it.field, it.reason)));
     // An empty value defaults to an attestation. If the file has the column, an empty cell or a placeholder such as
     // `tbd` is therefore an error.
     for (column, value) in stated.into_iter().zip([&invitee.investigated, &invitee.course, &invitee.nationality]) {
@@ -144,12 +144,12 @@ fn problems_of(row: &Row, invitee: &Invitee, stated: [Option<&str>; 3], now: Uni
                 "course" => "a date, attested or none",
                 _ => "national or foreign-service",
             };
-            further.push((column.to_string(), format!("has no value; write {values}")));
+            invalid.push((column.to_string(), format!("has no value; write {values}")));
         }
     }
-    further.retain(|(column, _)| unread.iter().all(|it| it.column != *column));
-    let further = further.into_iter().map(|(column, reason)| format!("{column}: {reason}"));
-    unread.iter().map(ToString::to_string).chain(further).collect()
+    invalid.retain(|(column, _)| unread.iter().all(|it| it.column != *column));
+    let invalid = invalid.into_iter().map(|(column, reason)| format!("{column}: {reason}"));
+    unread.iter().map(ToString::to_string).chain(invalid).collect()
 }
 
 fn warnings_of(row: &Row) -> impl Iterator<Item = String> {

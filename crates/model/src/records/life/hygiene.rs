@@ -28,7 +28,7 @@ impl Came {
         match (count(STOPPED), count(RELEASED)) {
             _ if dispositions.is_empty() => Self::Unanswered,
             (1.., _) => Self::Stopped,
-            (0, let_go) if let_go >= travellers.max(1) => Self::Fruitless,
+            (0, released) if released >= travellers.max(1) => Self::Fruitless,
             _ => Self::Open,
         }
     }

@@ -73,10 +73,10 @@ fn perform(world: &mut World, id: RecordId, who: &str, user_action: UserAction) 
     if let Some(envelope) = envelope {
         world.apply(&asked_by(who, envelope));
     }
-    swept(world);
+    run_sweep(world);
 }
 
-fn swept(world: &mut World) {
+fn run_sweep(world: &mut World) {
     let sweep = world.sweep();
     assert_eq!(world.apply(&sweep), Outcome::Done(()));
 }
@@ -108,15 +108,15 @@ proptest! {
         let version = |number| world.version(Dataset::Tecs, id, number).expect("reads").expect("there").header;
         for newer in versions.into_iter().skip(1) {
             let (before, after) = (version(newer - 1), version(newer));
-            let place = |header: &RecordHeader| header.life.primary.clone().expect("a lookout");
-            let (from, to) = (place(&before), place(&after));
+            let status_of = |header: &RecordHeader| header.life.primary.clone().expect("a lookout");
+            let (from, to) = (status_of(&before), status_of(&after));
             let step = STEPS.iter().find(|(stage, _, next)| (*stage, *next) == (from.stage, to.stage));
             prop_assert!(step.is_some(), "{} to {}", from.stage, to.stage);
             // When an unapproved addition expires, the earlier approval is restored. That is not a new approval.
             let fresh = to.approved != from.approved && to.approved.as_ref().is_some_and(|it| *it == after.updated);
             if let Some(approved) = to.approved.filter(|_| fresh) {
-                let own = [&before.created.by, &before.life.written.by];
-                prop_assert!(!own.contains(&&approved.by), "{approved:?}");
+                let authors = [&before.created.by, &before.life.written.by];
+                prop_assert!(!authors.contains(&&approved.by), "{approved:?}");
             }
         }
     }
@@ -151,8 +151,8 @@ fn r22_a_lookout_is_on_primary_at_once_and_stays_if_another_supervisor_approves(
     let mut world = World::default();
     let (id, other) = (world.created("one"), world.created("two"));
     assert_eq!(stage(&world, id), Stage::Provisional);
-    let own = world.advance(id, Step::Approve);
-    assert_eq!(code(&world.apply(&own)), Some(RefusalCode::SeparationOfDuties));
+    let self_approval = world.advance(id, Step::Approve);
+    assert_eq!(code(&world.apply(&self_approval)), Some(RefusalCode::SeparationOfDuties));
     perform(&mut world, id, "supervisor", UserAction::Take(Step::Approve));
     perform(&mut world, id, "officer", UserAction::Wait(25));
     assert_eq!((stage(&world, id), stage(&world, other)), (Stage::Approved, Stage::Expired));
@@ -188,28 +188,28 @@ fn f50_the_creator_is_notified_once_before_expiry_and_once_after() {
     let id = world.created("one");
     perform(&mut world, id, "supervisor", UserAction::Take(Step::Approve));
     let approved = header(&world, id).life.primary.expect("a lookout").approved.expect("by the supervisor").at;
-    let told = |world: &World| {
+    let notices_of = |world: &World| {
         let mailbox = world.mailbox(&caller().user).expect("reads");
         mailbox.notices.iter().map(|notice| notice.kind).collect::<Vec<_>>()
     };
-    assert_eq!(told(&world), [NoticeKind::Changed]);
+    assert_eq!(notices_of(&world), [NoticeKind::Changed]);
     let ends = approved.after(APPROVED_MS);
     world.time = ends.before(EXPIRY_NOTICE_MS).before(2);
-    swept(&mut world);
-    assert_eq!(told(&world).len(), 1, "no warning before the notice period begins");
+    run_sweep(&mut world);
+    assert_eq!(notices_of(&world).len(), 1, "no warning before the notice period begins");
     world.time = ends.before(EXPIRY_NOTICE_MS);
     let sweep = world.sweep();
     for _ in 0..2 {
         world.apply(&sweep);
-        swept(&mut world);
+        run_sweep(&mut world);
     }
     // A step that does not change the expiry date causes no second warning.
     perform(&mut world, id, "officer", UserAction::Take(Step::Satisfy));
-    assert_eq!(told(&world), [NoticeKind::Changed, NoticeKind::ExpiresSoon]);
+    assert_eq!(notices_of(&world), [NoticeKind::Changed, NoticeKind::ExpiresSoon]);
     assert_eq!(stage(&world, id), Stage::Approved);
     world.time = ends;
-    swept(&mut world);
-    assert_eq!(told(&world), [NoticeKind::Changed, NoticeKind::ExpiresSoon, NoticeKind::Expired]);
+    run_sweep(&mut world);
+    assert_eq!(notices_of(&world), [NoticeKind::Changed, NoticeKind::ExpiresSoon, NoticeKind::Expired]);
     assert_eq!(stage(&world, id), Stage::Expired);
     perform(&mut world, id, "supervisor", UserAction::Take(Step::Recertify));
     assert_eq!((stage(&world, id), world.all(DEADLINES).len()), (Stage::Approved, 2));

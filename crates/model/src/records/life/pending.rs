@@ -1,5 +1,5 @@
 //! The edit of an approved lookout that waits for a second person. It is stored beside the lookout, and every change to
-//! it makes a version of the lookout, so that one version number names both.
+//! it makes a new version of the lookout, so that one version number identifies the state of both.
 
 use serde::{Deserialize, Serialize};
 

@@ -97,7 +97,7 @@ impl Stage {
         STEPS.iter().find(|(from, by, _)| (*from, *by) == (self, step)).map(|(_, _, to)| *to)
     }
 
-    /// Whether every lane shows it.
+    /// Whether a lookout in this stage is used at primary inspection.
     pub fn is_on_primary(self) -> bool {
         matches!(self, Provisional | Approved)
     }

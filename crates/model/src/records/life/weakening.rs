@@ -22,9 +22,9 @@ pub fn split(before: &Lookout, after: &Lookout) -> Split {
     let mut weakened = Vec::new();
     macro_rules! keep {
         ($field:ident, $rule:expr) => {{
-            let kept = $rule(&before.$field, &after.$field);
-            weakened.extend((kept != after.$field).then_some(stringify!($field)));
-            kept
+            let safe_part = $rule(&before.$field, &after.$field);
+            weakened.extend((safe_part != after.$field).then_some(stringify!($field)));
+            safe_part
         }};
     }
     // No `..`, so that a new field must be given a rule here.

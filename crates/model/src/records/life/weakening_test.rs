@@ -100,7 +100,7 @@ proptest! {
     }
 
     #[test]
-    fn additions_apply_at_once_and_the_rest_is_named(before in lookout(), after in lookout()) {
+    fn additions_apply_at_once_and_weakened_fields_are_reported(before in lookout(), after in lookout()) {
         let Split { at_once, weakened } = split(&before, &after);
         prop_assert_eq!(weakened.is_empty(), at_once == after);
         prop_assert!(has_all(&at_once.number_keys(), &after.number_keys()));

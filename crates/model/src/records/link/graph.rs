@@ -97,8 +97,8 @@ mod tests {
             let mut later = links.iter().filter(|(link, _)| after.is_none_or(|after| id(**link) > after));
             let step = later.find_map(|(link, (a, b))| {
                 let to = if id(*a) == record { *b } else { *a };
-                let is_of = id(*a) == record || id(*b) == record;
-                (is_of && sees(*link) && sees(to)).then(|| Step { link: id(*link), to: id(to) })
+                let touches_record = id(*a) == record || id(*b) == record;
+                (touches_record && sees(*link) && sees(to)).then(|| Step { link: id(*link), to: id(to) })
             });
             Ok::<_, Infallible>(step)
         };

@@ -48,7 +48,7 @@ impl Sheet {
             && (self.query.kind == ReportKind::Traffic || crossing.disposition == REFERRED)
     }
 
-    /// Adds `number` crossings of one day, for which `crossing` stands: they all have its [tally token](super::tally).
+    /// Adds `number` crossings of one day. `crossing` represents them all: they share its [tally token](super::tally).
     pub fn add_crossings(&mut self, header: &RecordHeader, crossing: &Crossing, day: Day, number: u64) {
         let category = match self.query.by {
             Grouping::Mode => crossing.mode.code(),
@@ -122,8 +122,8 @@ impl Sheet {
     }
 
     fn add_inspection(&mut self, header: &RecordHeader, case: &Case, it: &Secondary, now: UnixMillis) {
-        let until = |step| case.first(&[step]).map(|stamp| stamp.at.since(header.created.at));
-        let (wait, stay) = (until(StepKind::Take), until(StepKind::SignOff));
+        let time_until = |step| case.first(&[step]).map(|stamp| stamp.at.since(header.created.at));
+        let (wait, stay) = (time_until(StepKind::Take), time_until(StepKind::SignOff));
         self.count(&referred(header, case, referral(&it.crossing)), |counts| {
             counts.add_one(Figure::Inspections);
             add_outcome(counts, case, it);

@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percentiles_use_the_nearest_rank_and_nothing_has_no_rate() {
+    fn percentiles_use_the_nearest_rank_and_empty_data_has_no_value() {
         let times: Vec<u64> = (1..=11).rev().map(|minutes| minutes * MINUTE_MS).collect();
         assert_eq!([50, 90, 100].map(|it| minutes(&times, it).expect("defined")), ["6.0", "10.0", "11.0"]);
         assert_eq!((minutes(&[], 50), quotient(0, 0), quotient(200, 3)), (None, None, Some("66.7".into())));

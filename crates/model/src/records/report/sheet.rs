@@ -44,6 +44,7 @@ pub(super) struct Position<'a> {
 }
 
 impl Table {
+    /// Includes a counted record's access level and owner in those of the report.
     pub(super) fn mark(&mut self, header: &RecordHeader) {
         self.level = self.level.max(Some(header.level));
         if !self.owners.contains(&header.owner) {

@@ -195,11 +195,11 @@ impl Default for Schedule {
 impl Schedule {
     /// The term for an agency's records of a class.
     pub fn term(&self, class: Class, owner: Option<&AgencyId>) -> Term {
-        let own = self.terms.get(&(class, owner.cloned()));
+        let owners_term = self.terms.get(&(class, owner.cloned()));
         if is_of_applications(class, owner) {
-            return own.copied().unwrap_or(APPLICATION_TERM);
+            return owners_term.copied().unwrap_or(APPLICATION_TERM);
         }
-        own.or_else(|| self.terms.get(&(class, None))).copied().unwrap_or(class.built_in())
+        owners_term.or_else(|| self.terms.get(&(class, None))).copied().unwrap_or(class.built_in())
     }
 
     /// The first day on which a record may be purged.

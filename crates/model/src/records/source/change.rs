@@ -148,7 +148,7 @@ impl ImportChange {
 
     /// Whether it does no more harm of any kind than the other.
     pub fn is_within(&self, other: &Self) -> bool {
-        self.harms().iter().zip(other.harms()).all(|((own, _), (other, _))| *own <= other)
+        self.harms().iter().zip(other.harms()).all(|((count, _), (other, _))| *count <= other)
     }
 
     fn harms(&self) -> [(u64, &'static str); 4] {

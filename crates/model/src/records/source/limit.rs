@@ -247,12 +247,12 @@ impl LimitedSource {
             }
             None => {
                 review.spend(import, covered);
-                self.lose(stamp, unapproved);
+                self.record_loss(stamp, unapproved);
             }
         }
     }
 
-    fn lose(&mut self, stamp: Stamp, entries: u64) {
+    fn record_loss(&mut self, stamp: Stamp, entries: u64) {
         let losses = &mut self.guard.losses;
         losses.retain(|loss| stamp.at.since(loss.last.at) < NOTICE_MS);
         if entries == 0 {

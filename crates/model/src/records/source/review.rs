@@ -28,8 +28,8 @@ impl Weakenings {
         Self { count, prints: BTreeSet::new() }
     }
 
-    pub fn add(&mut self, print: u64) {
-        self.merge(Self { count: 1, prints: [print].into() });
+    pub fn add(&mut self, digest: u64) {
+        self.merge(Self { count: 1, prints: [digest].into() });
     }
 
     pub(super) fn merge(&mut self, other: Self) {

@@ -139,9 +139,9 @@ fn three_digits(value: &str) -> Option<u16> {
 
 /// Checks a height (HGT): feet, and inches in two digits.
 pub(super) fn check_height(field: &str, value: Option<&str>) -> Result<(), Invalid> {
-    let is_one = |number: u16| (1..=FEET_MAX).contains(&(number / 100)) && number % 100 < 12;
+    let is_height = |number: u16| (1..=FEET_MAX).contains(&(number / 100)) && number % 100 < 12;
     match value {
-        Some(height) if !three_digits(height).is_some_and(is_one) => {
+        Some(height) if !three_digits(height).is_some_and(is_height) => {
             Err(Invalid::new(field, "must be feet and inches in three digits: 510 is 5 feet 10 inches".into()))
         }
         _ => Ok(()),
@@ -161,8 +161,8 @@ pub(super) fn check_weight(field: &str, value: Option<&str>) -> Result<(), Inval
 /// Checks a scar, mark or tattoo (SMT), such as `TAT R ARM`. There are hundreds of codes, so only the format is
 /// checked.
 pub(super) fn check_mark(field: &str, value: &str) -> Result<(), Invalid> {
-    let sign = |byte: u8| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b' ';
-    if (3..=10).contains(&value.len()) && value.bytes().all(sign) && value.trim() == value {
+    let is_allowed = |byte: u8| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b' ';
+    if (3..=10).contains(&value.len()) && value.bytes().all(is_allowed) && value.trim() == value {
         return Ok(());
     }
     Err(Invalid::new(field, "must be a code of 3 to 10 capital letters, digits and blanks, such as TAT R ARM".into()))

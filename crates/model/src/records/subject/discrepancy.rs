@@ -92,8 +92,8 @@ mod tests {
 
     #[test]
     fn f10_the_owner_sees_all_notes_and_others_see_their_own() {
-        let told = |code: &str| note().is_told_to(&agency(code), &agency("CBP"));
-        assert_eq!((told("CBP"), told("IRS"), told("FBI")), (true, true, false));
+        let may_read = |code: &str| note().is_told_to(&agency(code), &agency("CBP"));
+        assert_eq!((may_read("CBP"), may_read("IRS"), may_read("FBI")), (true, true, false));
     }
 
     #[test]

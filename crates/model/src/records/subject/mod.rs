@@ -193,7 +193,7 @@ impl SubjectRecord {
             |field: String| Err(Invalid::new(field, format!("is not allowed for a subject of class {subject}")));
         let person = subject == SubjectKind::Person;
         let people = person || subject == SubjectKind::Business;
-        for (field, is_empty, may) in [
+        for (field, is_empty, is_allowed) in [
             ("documents", self.documents.is_empty(), people),
             ("plates", self.plates.is_empty(), people || subject == SubjectKind::Vehicle),
             ("licences", self.licences.is_empty(), person),
@@ -201,7 +201,7 @@ impl SubjectRecord {
             ("phones", self.phones.is_empty(), people),
             ("emails", self.emails.is_empty(), people),
         ] {
-            if !is_empty && !may {
+            if !is_empty && !is_allowed {
                 return misfit(field.to_string());
             }
         }

@@ -99,10 +99,10 @@ fn details() -> impl Strategy<Value = Details> {
 }
 
 fn records() -> impl Strategy<Value = SubjectRecord> {
-    let told = (vec(".*[a-z].*", 0..3), vec("[a-z]{1,40}", 0..3));
-    (vec("[A-Z][a-z]{1,12}", 1..4), details(), told, line()).prop_map(|(names, details, (wrongs, words), remarks)| {
+    let conduct_texts = (vec(".*[a-z].*", 0..3), vec("[a-z]{1,40}", 0..3));
+    (vec("[A-Z][a-z]{1,12}", 1..4), details(), conduct_texts, line()).prop_map(|(names, details, (violation_texts, words), remarks)| {
         let plain = |text: &String| text.chars().filter(|c| !c.is_control()).collect::<String>();
-        let violations = wrongs.iter().map(|text| violation(&plain(text))).collect();
+        let violations = violation_texts.iter().map(|text| violation(&plain(text))).collect();
         let narratives = words.iter().map(|text| narrative("officer", text)).collect();
         let names = names.into_iter().map(named).collect();
         SubjectRecord { names, violations, narratives, remarks, ..SubjectRecord::new(details) }
@@ -118,14 +118,14 @@ proptest! {
     }
 
     #[test]
-    fn a_field_over_its_limit_is_refused_by_name(mut record in records(), (field, change) in select(BEYOND)) {
+    fn a_field_over_its_limit_is_refused_by_name(mut record in records(), (field, change) in select(OVER_LIMIT)) {
         change(&mut record);
         prop_assert_eq!(record.validate(NOW).expect_err(field).field, field);
     }
 }
 
 /// Changes that each push one field past its limit, regardless of the rest of the record.
-const BEYOND: &[(&str, Change)] = &[
+const OVER_LIMIT: &[(&str, Change)] = &[
     ("names", |it| it.names = vec![it.names[0].clone(); NAMES_MAX + 1]),
     ("names[0].full", |it| it.names[0].full = "x".repeat(NAME_CHARS_MAX + 1)),
     ("countries", |it| {

@@ -36,9 +36,9 @@ mod tests {
     #[test]
     fn a_future_date_has_not_begun_in_any_time_zone() {
         let noon = UnixMillis::read("now", "2026-11-27T12:00:00Z").expect("a time");
-        let seen = |date: &str| Today::at(noon).has_seen("date", date.parse().expect("a date")).is_ok();
+        let is_accepted = |date: &str| Today::at(noon).has_seen("date", date.parse().expect("a date")).is_ok();
         // At noon UTC it is already 02:00 on the next day in the earliest time zone, UTC+14.
-        for (date, has_come) in [
+        for (date, has_begun) in [
             ("2026-11-28", true),
             ("2026-11-29", false),
             ("2026-11", true),
@@ -46,7 +46,7 @@ mod tests {
             ("2026", true),
             ("2027", false),
         ] {
-            assert_eq!(seen(date), has_come, "{date}");
+            assert_eq!(is_accepted(date), has_begun, "{date}");
         }
         assert_eq!(Today::at(noon).year(), 2026);
     }

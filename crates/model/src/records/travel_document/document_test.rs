@@ -214,12 +214,12 @@ proptest! {
         documents.iter_mut().for_each(|document| document.kind = TravelDocumentKind::Passport);
         let all: Vec<&TravelDocument> = documents.iter().collect();
         // No passport is the record of a US visa. The passport that its zone names is looked up separately.
-        let own = |document: &&&TravelDocument| {
+        let is_candidate = |document: &&&TravelDocument| {
             !shown.has_passport_number() && shown.country.as_ref().is_none_or(|of| document.country == *of)
         };
         let found = meant(&all, &shown).map(|at| all[at]);
-        prop_assert_eq!(found.is_some(), all.iter().any(|document| own(&document)));
-        let reported = all.iter().filter(own).any(|document| document.status != DocumentStatus::Valid);
+        prop_assert_eq!(found.is_some(), all.iter().any(|document| is_candidate(&document)));
+        let reported = all.iter().filter(is_candidate).any(|document| document.status != DocumentStatus::Valid);
         prop_assert_eq!(found.is_some_and(|document| document.status != DocumentStatus::Valid), reported);
     }
 }

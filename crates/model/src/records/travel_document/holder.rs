@@ -80,9 +80,9 @@ fn words_agree(one: Vec<String>, other: Vec<String>) -> bool {
         return true;
     }
     let (fewer, more) = if one.len() <= other.len() { (one, other) } else { (other, one) };
-    let stands =
-        |word: &String| more.iter().any(|held| held.starts_with(word.as_str()) || word.starts_with(held.as_str()));
-    fewer.iter().all(stands)
+    let occurs =
+        |word: &String| more.iter().any(|other_word| other_word.starts_with(word.as_str()) || word.starts_with(other_word.as_str()));
+    fewer.iter().all(occurs)
 }
 
 /// The words of a name as a zone writes them.

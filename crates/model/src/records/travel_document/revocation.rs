@@ -32,7 +32,7 @@ impl TravelDocument {
     /// of the revocation is unknown, it is enough that this document is the newer of the two.
     #[doc(hidden)]
     pub fn supersedes(&self, revoked: &Self, now: UnixMillis) -> bool {
-        let is_after = |own: Option<PartialDate>, other: Option<PartialDate>| Some(other?.is_over(own?));
+        let is_after = |this: Option<PartialDate>, other: Option<PartialDate>| Some(other?.is_over(this?));
         let is_later = match revoked.status_since {
             Some(since) => self.issued.is_some_and(|issued| since.last_day() <= issued.first_day()),
             None => is_after(self.issued, revoked.issued).or(is_after(self.expires, revoked.expires)) == Some(true),

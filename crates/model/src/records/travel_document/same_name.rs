@@ -7,7 +7,7 @@ use super::holder::{in_any_spelling, words};
 const NO_NAME: [&str; 3] = ["FNU", "LNU", "XXX"];
 /// The lengths of a name that fills the name field of a machine readable zone (TD1, TD2, TD3), and so may have been cut
 /// short. The zone's `<<` is read as one blank.
-const CUT_LENGTHS: [usize; 3] = [29, 30, 38];
+const TRUNCATED_LENGTHS: [usize; 3] = [29, 30, 38];
 
 /// A name without placeholders and apostrophes.
 fn bare(name: &str) -> String {
@@ -18,24 +18,24 @@ fn bare(name: &str) -> String {
 /// Whether two names differ only in transliteration, word order, later names left out, an initial, a zone's truncation
 /// or the way in which a single name is written.
 pub(crate) fn is_one_name(one: &str, other: &str) -> bool {
-    let may_be_cut = [one, other].map(|name| name.is_ascii() && CUT_LENGTHS.contains(&name.len()));
+    let may_be_truncated = [one, other].map(|name| name.is_ascii() && TRUNCATED_LENGTHS.contains(&name.len()));
     in_any_spelling(&bare(one), &bare(other), |mut one, mut other| {
         one.dedup();
         other.dedup();
         (!one.is_empty() && one.concat() == other.concat())
-            || is_part_of(&one, &other, may_be_cut[0])
-            || is_part_of(&other, &one, may_be_cut[1])
+            || is_part_of(&one, &other, may_be_truncated[0])
+            || is_part_of(&other, &one, may_be_truncated[1])
     })
 }
 
 /// Whether each word of `part` matches a different word of `whole`, and the first word of `whole` is among those
 /// matched. At least two words must match exactly, and at most one may be an initial or cut short.
-fn is_part_of(part: &[String], whole: &[String], may_be_cut: bool) -> bool {
-    let (mut left, mut shortened) = (Vec::from_iter(whole.iter().enumerate()), Vec::new());
+fn is_part_of(part: &[String], whole: &[String], may_be_truncated: bool) -> bool {
+    let (mut unmatched, mut shortened) = (Vec::from_iter(whole.iter().enumerate()), Vec::new());
     for word in part {
-        match left.iter().position(|(_, it)| *it == word) {
+        match unmatched.iter().position(|(_, it)| *it == word) {
             Some(at) => {
-                left.remove(at);
+                unmatched.remove(at);
             }
             None => shortened.push(word),
         }
@@ -44,11 +44,11 @@ fn is_part_of(part: &[String], whole: &[String], may_be_cut: bool) -> bool {
         return false;
     }
     for word in shortened {
-        let stands_for = |full: &str| (may_be_cut || word.len() == 1) && full.starts_with(word.as_str());
-        let Some(at) = left.iter().position(|(_, it)| stands_for(it.as_str())) else { return false };
-        left.remove(at);
+        let stands_for = |full: &str| (may_be_truncated || word.len() == 1) && full.starts_with(word.as_str());
+        let Some(at) = unmatched.iter().position(|(_, it)| stands_for(it.as_str())) else { return false };
+        unmatched.remove(at);
     }
-    left.iter().all(|(place, _)| *place > 0)
+    unmatched.iter().all(|(index, _)| *index > 0)
 }
 
 /// The last word of the family name, which spellings of one name share. Search tokens derived from it are stored, so

@@ -110,8 +110,8 @@ pub fn standing(document: Option<&TravelDocument>, shown: &ShownDocument, now: U
         DocumentStatus::Valid => {
             let expires = document.expires.or(shown.expires);
             // A time beyond the calendar's range is after every expiry date.
-            let over = expires.is_some_and(|expires| now.day().is_none_or(|today| expires.is_over(today)));
-            if over { StandingState::Expired } else { StandingState::Valid }
+            let has_expired = expires.is_some_and(|expires| now.day().is_none_or(|today| expires.is_over(today)));
+            if has_expired { StandingState::Expired } else { StandingState::Valid }
         }
     };
     Standing { state, holder_differs: holder::differs(document, shown) }
@@ -124,11 +124,11 @@ pub fn standing(document: Option<&TravelDocument>, shown: &ShownDocument, now: U
 pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usize> {
     let of = shown.country.as_deref().map(|text| country::code_of(text).unwrap_or(text));
     let kind = shown.kind.as_deref().and_then(TravelDocumentKind::from_code);
-    let own = documents.iter().enumerate().filter(|(_, document)| of.is_none_or(|of| document.country == of));
+    let candidates = documents.iter().enumerate().filter(|(_, document)| of.is_none_or(|of| document.country == of));
     let licence = shown.kind.as_deref().and_then(LicenceKind::from_code);
-    let own = own.filter(|(_, document)| licence.is_none_or(|licence| may_be_licence(document, licence, shown)));
-    let own = own.filter(|(_, document)| !shown.is_respelt() || is_reported_card(document, &shown.number));
-    let own = own.filter(|(_, document)| !shown.has_passport_number() || may_be_visa(document, shown));
+    let candidates = candidates.filter(|(_, document)| licence.is_none_or(|licence| may_be_licence(document, licence, shown)));
+    let candidates = candidates.filter(|(_, document)| !shown.is_respelt() || is_reported_card(document, &shown.number));
+    let candidates = candidates.filter(|(_, document)| !shown.has_passport_number() || may_be_visa(document, shown));
     let rank = |document: &TravelDocument| {
         let expires = document.expires.map(PartialDate::last_day);
         let is_reported = document.status != DocumentStatus::Valid;
@@ -136,7 +136,7 @@ pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usi
         let has_kind = Some(document.kind) == kind || (is_reported && document.kind == TravelDocumentKind::Other);
         (has_kind, is_reported, expires)
     };
-    own.max_by_key(|(_, document)| rank(document)).map(|(at, _)| at)
+    candidates.max_by_key(|(_, document)| rank(document)).map(|(at, _)| at)
 }
 
 /// Whether a record may be the presented US visa, whose zone has only the passport's number. A US passport or another

@@ -85,7 +85,7 @@ fn side_columns_do_not_make_two_parties_one() {
         let queries = [query("Jose Ali", "", ""), shared];
         assert_ne!(identity(&queries, "1"), identity(&queries, "2"));
     }
-    let couple = |own: &str, spouse: &str| identity(&[query(own, "1980-05-06", ""), query(spouse, "", "")], "1");
+    let couple = |name: &str, spouse: &str| identity(&[query(name, "1980-05-06", ""), query(spouse, "", "")], "1");
     assert_ne!(couple("Jose Ali", "Ana Ali"), couple("Ana Ali", "Jose Ali"));
     assert_ne!(couple("Jose Ali", "Ana Ali"), couple("Jose Ali", "Eva Ali"));
 }
@@ -177,7 +177,7 @@ fn listed_fields_are_masked_and_bounded() {
 }
 
 #[test]
-fn a_reference_is_the_rows_own_key_or_its_place_in_the_file() {
+fn a_reference_is_the_rows_own_key_or_its_position_in_the_file() {
     let of = |header: &str, cell: &str| {
         References::new(&["Name".into(), header.into()], "f1").of(&["Ali".into(), cell.into()], 7)
     };

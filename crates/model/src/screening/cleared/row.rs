@@ -37,7 +37,7 @@ pub struct Row {
 }
 
 impl Row {
-    /// Reads a row. `reference` (the row's own key, or its place in the file) is part of its identity, unless the first
+    /// Reads a row. `reference` (the row's key, or its position in the file) is part of its identity, unless the first
     /// query has a birth date or number that tells it from a namesake. Later queries do not count for this: they may
     /// hold the numbers and dates of additional columns, which many rows can share.
     pub fn read(queries: &[RowQuery], reference: &str, at: UnixMillis) -> Result<Self, Invalid> {
@@ -45,7 +45,7 @@ impl Row {
         bounded("reference", reference.len(), REFERENCE_BYTES_MAX)?;
         let (mut facts, mut birth_days, mut numbers) = (Facts::default(), Vec::<PartialDate>::new(), Vec::new());
         let mut is_distinguished = false;
-        for (place, query) in queries.iter().enumerate() {
+        for (index, query) in queries.iter().enumerate() {
             let RowQuery { name, birth_date, nationality, document, plate, registration, mrz: zone } = query;
             let fields = [name, birth_date, nationality, document, plate, registration, zone];
             if fields.iter().map(|field| field.len()).sum::<usize>() > QUERY_BYTES_MAX {
@@ -66,7 +66,7 @@ impl Row {
             let scanned = mrz::read(zone, at).ok();
             birth_days.extend(birth_date.trim().parse::<BirthDate>().ok().and_then(whole_day));
             birth_days.extend(scanned.as_ref().and_then(|it| it.birth_date).filter(|date| date.day().is_some()));
-            is_distinguished |= place == 0 && birth_days.iter().any(is_birthday);
+            is_distinguished |= index == 0 && birth_days.iter().any(is_birthday);
             let all = [
                 (NumberKind::Document, written::number_in(document).to_owned()),
                 (NumberKind::Document, scanned.and_then(|it| it.number).unwrap_or_default()),
@@ -74,7 +74,7 @@ impl Row {
                 (NumberKind::Registration, written::number_in(registration).to_owned()),
             ];
             for (kind, text) in all.into_iter().filter(|(_, text)| !text.is_empty()) {
-                is_distinguished |= place == 0 && is_distinctive(&text);
+                is_distinguished |= index == 0 && is_distinctive(&text);
                 numbers.push(Number::new(kind, &text));
             }
         }
@@ -112,7 +112,7 @@ impl Row {
         let listed = lookout.number_keys();
         let shares_number = self.numbers.iter().flat_map(Number::query_keys).any(|key| listed.contains(&key));
         shares_number
-            || self.birth_days.iter().any(|day| lookout.birth_dates.iter().any(|own| may_be_born_on(*own, *day)))
+            || self.birth_days.iter().any(|day| lookout.birth_dates.iter().any(|listed_date| may_be_born_on(*listed_date, *day)))
     }
 }
 

@@ -71,7 +71,7 @@ fn try_rules<'a>(
     let mut doubt = None;
     for rule in &table.rules {
         let attempt = Attempt { table, rule, terms, traveller, nationality, chosen };
-        let (own_weight, otherwise, citation) = match attempt.run() {
+        let (rule_weight, otherwise, citation) = match attempt.run() {
             Ok(grants) => {
                 let mut unchecked = None;
                 for grant in grants {
@@ -94,8 +94,8 @@ fn try_rules<'a>(
             }
             Err(Obstacle::Unknown(gap)) => (Weight::Unknown, Otherwise::Unknown(gap), None),
         };
-        if own_weight > greatest {
-            greatest = own_weight;
+        if rule_weight > greatest {
+            greatest = rule_weight;
             (findings.otherwise, findings.rule) = (otherwise, citation.or(Some(&rule.citation)));
         }
     }

@@ -29,7 +29,7 @@ fn lacks<'a>(lack: Lack) -> Obstacle<'a> {
 }
 
 /// Classes of admission, each with the document or paper that permits it.
-type Opened = Vec<(String, Basis)>;
+type PermittedClasses = Vec<(String, Basis)>;
 
 /// A rule that is tried for a traveller.
 pub(super) struct Attempt<'a> {
@@ -58,7 +58,7 @@ impl<'a> Attempt<'a> {
         let stay = rule.readmission.as_ref().map(|it| self.resumed_stay(it)).transpose()?;
         let document = self.document()?;
         let (mut grants, mut obstacle) = (Vec::new(), None);
-        for (class, basis) in self.open_classes(document, stay)? {
+        for (class, basis) in self.permitted_classes(document, stay)? {
             match self.grant(class, basis, document, stay) {
                 Ok(grant) => grants.push(grant),
                 Err(first) => obstacle = obstacle.or(Some(first)),
@@ -164,9 +164,9 @@ impl<'a> Attempt<'a> {
             // A traveller who resumes a stay may switch to another class that the rule names, without beginning a new
             // stay. One who returns on a revalidated (expired) visa must keep the same class.
             (Some(stay), _) => {
-                let own = stay.class.to_ascii_uppercase();
-                let others = listed.named.iter().filter(|it| **it != own && self.rule.needs != Need::EarlierVisa);
-                std::iter::once(&own).chain(others).cloned().collect()
+                let earlier_class = stay.class.to_ascii_uppercase();
+                let others = listed.named.iter().filter(|it| **it != earlier_class && self.rule.needs != Need::EarlierVisa);
+                std::iter::once(&earlier_class).chain(others).cloned().collect()
             }
             (None, Some(chosen)) => vec![chosen.to_string()],
             (None, None) => {
@@ -182,7 +182,7 @@ impl<'a> Attempt<'a> {
         classes
     }
 
-    fn open_classes(&self, document: &Document, stay: Option<&EarlierStay>) -> Tried<'a, Opened> {
+    fn permitted_classes(&self, document: &Document, stay: Option<&EarlierStay>) -> Tried<'a, PermittedClasses> {
         let basis = match self.rule.needs {
             Need::Nothing => Basis::Document(document.kind),
             Need::ResidenceCard => match self.residence_card() {
@@ -198,7 +198,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// The classes that one paper (a visa or travel authorisation) permits, or why it permits none.
-    fn on_paper(&self, kind: PaperKind, paper: &Paper, stay: Option<&EarlierStay>) -> Result<Opened, Fault> {
+    fn on_paper(&self, kind: PaperKind, paper: &Paper, stay: Option<&EarlierStay>) -> Result<PermittedClasses, Fault> {
         let (mut basis, needs) = (Basis::Paper(kind, paper.number.clone()), self.rule.needs);
         match paper.fault(kind, self.traveller) {
             Some(Fault::Status(PaperStatus::Expired | PaperStatus::EntriesUsed))
@@ -212,7 +212,7 @@ impl<'a> Attempt<'a> {
         let classes = if needs == Need::Visa {
             let printed = paper.class.as_deref().ok_or(Fault::Status(PaperStatus::Unconfirmed))?;
             let fitting = self.terms.classes_of_visa(printed);
-            let is_listed = self.rule.visa_class.as_ref().is_none_or(|own| classes_in(printed).any(|it| it == *own));
+            let is_listed = self.rule.visa_class.as_ref().is_none_or(|required| classes_in(printed).any(|it| it == *required));
             let mut classes = self.classes(stay, &fitting);
             classes.retain(|class| is_listed && fitting.contains(&class.as_str()));
             classes
@@ -225,7 +225,7 @@ impl<'a> Attempt<'a> {
         Ok(classes.into_iter().map(|class| (class, basis.clone())).collect())
     }
 
-    fn on_papers(&self, kind: PaperKind, stay: Option<&EarlierStay>) -> Tried<'a, Opened> {
+    fn on_papers(&self, kind: PaperKind, stay: Option<&EarlierStay>) -> Tried<'a, PermittedClasses> {
         let papers = match kind {
             PaperKind::Visa => &self.traveller.visas,
             PaperKind::Authorisation => &self.traveller.authorisations,
@@ -235,15 +235,15 @@ impl<'a> Attempt<'a> {
         if possible.is_empty() && (self.chosen.is_some() || stay.is_some()) {
             return Err(Obstacle::Inapplicable);
         }
-        let mut own =
+        let mut home_papers =
             Vec::from_iter(papers.found.iter().filter(|it| it.issuer.as_deref().is_none_or(|by| self.is_home(by))));
         // The newest first, whatever the order in which they were found.
-        own.sort_by(|one, other| (other.from, other.until, &other.number).cmp(&(one.from, one.until, &one.number)));
-        let (mut opened, mut faults) = (Opened::new(), Vec::new());
-        for paper in own.iter().filter(|it| it.status.is_adverse() || !own.iter().any(|other| other.cancels(it, kind)))
+        home_papers.sort_by(|one, other| (other.from, other.until, &other.number).cmp(&(one.from, one.until, &one.number)));
+        let (mut permitted, mut faults) = (PermittedClasses::new(), Vec::new());
+        for paper in home_papers.iter().filter(|it| it.status.is_adverse() || !home_papers.iter().any(|other| other.cancels(it, kind)))
         {
             match self.on_paper(kind, paper, stay) {
-                Ok(classes) => opened.extend(classes),
+                Ok(classes) => permitted.extend(classes),
                 Err(fault) => faults.push((*paper, fault)),
             }
         }
@@ -253,8 +253,8 @@ impl<'a> Attempt<'a> {
         // one, or if the visas could not all be read, so that such a visa may have been missed.
         let is_barred =
             self.rule.needs == Need::EarlierVisa && (adverse.is_some() || papers.coverage == Coverage::Unread);
-        if !opened.is_empty() && !is_barred {
-            return Ok(opened);
+        if !permitted.is_empty() && !is_barred {
+            return Ok(permitted);
         }
         if let Some(adverse) = adverse {
             return Err(unusable(adverse));

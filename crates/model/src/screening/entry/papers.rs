@@ -40,7 +40,7 @@ impl Paper {
     /// Whether this paper's adverse status also invalidates `other`. It does if both have the same number, or if they
     /// are authorisations and this one is not known to be the older.
     pub(super) fn cancels(&self, other: &Self, kind: PaperKind) -> bool {
-        let is_older = self.from.zip(other.from).is_some_and(|(own, other)| own < other);
+        let is_older = self.from.zip(other.from).is_some_and(|(this, other)| this < other);
         self.status.is_adverse()
             && (normalise_number(&self.number) == normalise_number(&other.number)
                 || (kind == PaperKind::Authorisation && !is_older))

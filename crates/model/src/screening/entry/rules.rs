@@ -103,7 +103,7 @@ pub(super) enum Validity {
     /// It may have expired.
     Waived,
     Entry,
-    /// For the stay and so many months more.
+    /// For the stay and this many months more.
     Stay(u8),
 }
 

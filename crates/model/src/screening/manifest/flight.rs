@@ -197,8 +197,8 @@ impl Flight {
             events.extend(self.withdrawals(&traveller).map(|sent| (sent.clone(), (false, Status::Cancelled))));
         }
         for list in self.lists.values().filter(|_| !is_booking) {
-            let own = history.0.iter().map(|(sent, _)| sent).filter(|sent| sent.reference == list.sent.reference);
-            let is_left_out = own.max_by_key(|sent| sent.revision).is_some_and(|newest| list.sent.revises(newest));
+            let same_list = history.0.iter().map(|(sent, _)| sent).filter(|sent| sent.reference == list.sent.reference);
+            let is_left_out = same_list.max_by_key(|sent| sent.revision).is_some_and(|newest| list.sent.revises(newest));
             let is_covered = if traveller.is_crew() { list.has_crew } else { list.has_passengers };
             if is_left_out && is_covered && list.is_whole() {
                 events.push((list.sent.clone(), (false, Status::Removed)));

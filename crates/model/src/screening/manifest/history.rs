@@ -35,14 +35,14 @@ impl Sent {
 
 /// Sorts by time, but a revision that was sent after a higher one counts as sent just before that.
 pub(super) fn in_order<T: Ord>(statements: Vec<(Sent, T)>) -> Vec<(Sent, T)> {
-    let place = |sent: &Sent| {
+    let sort_key = |sent: &Sent| {
         let higher = statements.iter().filter(|(other, _)| other.revises(sent));
         (higher.fold(sent.time(), |time, (other, _)| time.min(other.time())), sent.revision)
     };
-    let places: Vec<_> = statements.iter().map(|(sent, _)| place(sent)).collect();
-    let mut placed: Vec<_> = places.into_iter().zip(statements).collect();
-    placed.sort();
-    placed.into_iter().map(|(_, statement)| statement).collect()
+    let sort_keys: Vec<_> = statements.iter().map(|(sent, _)| sort_key(sent)).collect();
+    let mut keyed: Vec<_> = sort_keys.into_iter().zip(statements).collect();
+    keyed.sort();
+    keyed.into_iter().map(|(_, statement)| statement).collect()
 }
 
 /// A statement that may leave out what an older one said.
@@ -100,19 +100,19 @@ impl<T: Overlay> History<T> {
     }
 
     /// This history with one statement merged into the next.
-    fn combined(&self, place: usize) -> Self {
+    fn combined(&self, index: usize) -> Self {
         let mut shorter = self.clone();
-        let (_, older) = shorter.0.remove(place);
-        shorter.0[place].1 = shorter.0[place].1.clone().over(older);
+        let (_, older) = shorter.0.remove(index);
+        shorter.0[index].1 = shorter.0[index].1.clone().over(older);
         shorter
     }
 
     /// This history with one statement fewer, if that loses no version.
     fn shortened(&self) -> Option<Self> {
         let versions = self.versions();
-        (0..self.0.len() - 1).map(|place| self.combined(place)).find(|shorter| {
-            let kept = shorter.versions();
-            kept.first() == versions.first() && versions.iter().all(|old| kept.iter().any(|it| old.is_within(it)))
+        (0..self.0.len() - 1).map(|index| self.combined(index)).find(|shorter| {
+            let remaining = shorter.versions();
+            remaining.first() == versions.first() && versions.iter().all(|old| remaining.iter().any(|it| old.is_within(it)))
         })
     }
 

@@ -18,7 +18,7 @@ crate::coded! {
     }
 }
 
-/// A message's place in a list that was sent in parts.
+/// A message's position in a list that was sent in parts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Part {
     /// Counted from 1.

@@ -63,7 +63,7 @@ impl Document {
     fn is_within(&self, other: &Self) -> bool {
         let details = [(&self.kind, &other.kind), (&self.country, &other.country), (&self.expires, &other.expires)];
         normalise_number(&self.number) == normalise_number(&other.number)
-            && details.iter().all(|(own, other)| own.is_empty() || own == other)
+            && details.iter().all(|(ours, theirs)| ours.is_empty() || ours == theirs)
     }
 }
 
@@ -99,8 +99,8 @@ pub(super) fn digest(parts: &[&str]) -> u64 {
 
 /// Makes a value one line of limited length. Returns whether it already was.
 fn tidy(value: &mut String, limit: usize) -> bool {
-    let kept: String = value.trim().chars().map(|it| if it.is_control() { ' ' } else { it }).take(limit).collect();
-    std::mem::replace(value, kept).trim() == value.as_str()
+    let tidied: String = value.trim().chars().map(|it| if it.is_control() { ' ' } else { it }).take(limit).collect();
+    std::mem::replace(value, tidied).trim() == value.as_str()
 }
 
 impl Traveller {
@@ -192,7 +192,7 @@ impl Traveller {
 
     /// The key that is equal for two statements about the same entry of a flight.
     pub(super) fn key(&self) -> String {
-        let own = if !self.reference.is_empty() {
+        let person_key = if !self.reference.is_empty() {
             self.reference.clone()
         } else if self.surname.is_empty() {
             format!("\n{}\n{}", self.identity(), self.problems.join("\n"))
@@ -201,7 +201,7 @@ impl Traveller {
         } else {
             format!("{}\n{}", self.words(), self.birth_date)
         };
-        format!("{}\n{}\n{own}", self.status == Some(Status::Booked), self.locator)
+        format!("{}\n{}\n{person_key}", self.status == Some(Status::Booked), self.locator)
     }
 
     /// Selects the travellers that this line of a cancellation or close-out refers to. A locator alone selects the
@@ -245,8 +245,8 @@ impl Traveller {
             address: String::new(),
         };
         let names = std::iter::once(self.name()).chain(self.other_names.iter().cloned());
-        let further = self.documents.iter().skip(1).map(|document| person(self.name(), Some(document)));
-        names.map(|name| person(name, self.documents.first())).chain(further).collect()
+        let other_documents = self.documents.iter().skip(1).map(|document| person(self.name(), Some(document)));
+        names.map(|name| person(name, self.documents.first())).chain(other_documents).collect()
     }
 }
 
@@ -254,7 +254,7 @@ impl Overlay for Traveller {
     fn is_within(&self, other: &Self) -> bool {
         (&self.birth_date, &self.sex, &self.nationality) == (&other.birth_date, &other.sex, &other.nationality)
             && self.other_names.iter().all(|name| other.other_names.contains(name))
-            && self.documents.iter().all(|own| other.documents.iter().any(|it| own.is_within(it)))
+            && self.documents.iter().all(|ours| other.documents.iter().any(|it| ours.is_within(it)))
             && self.words() == other.words()
     }
 

@@ -37,15 +37,15 @@ impl Override {
     /// Refuses an override that shares an identifier with the listed person, and names the field. It is checked when
     /// the override is recorded and against every later version of the lookout, where a failure voids the override.
     pub fn check_distinct(&self, lookout: &Lookout) -> Result<(), Invalid> {
-        let own = lookout.number_keys();
-        let shared = self.documents.iter().position(|number| shares_key(&own, NumberKind::Document, number));
+        let listed = lookout.number_keys();
+        let shared = self.documents.iter().position(|number| shares_key(&listed, NumberKind::Document, number));
         if let Some(at) = shared {
             let reason = "is a document of the lookout itself, or reads like one: it would hide the one looked for";
             let reason = reason.to_string();
             return Err(Invalid::new(format!("documents[{at}]"), reason));
         }
         match self.birth_date {
-            Some(date) if lookout.birth_dates.iter().any(|own| may_be(*own, date)) => {
+            Some(date) if lookout.birth_dates.iter().any(|listed| may_be(*listed, date)) => {
                 let reason = "may be the date of birth of the one looked for: tell the person apart by a document";
                 Err(Invalid::new("birth_date", reason.into()))
             }
@@ -58,7 +58,7 @@ impl Override {
         at < self.expires
             && (self.by_document(query) || self.by_name_and_date(query))
             && !self.contradicts(query)
-            && !query_has_own_number(lookout, query)
+            && !query_has_listed_number(lookout, query)
             && self.check_distinct(lookout).is_ok()
     }
 
@@ -77,20 +77,20 @@ impl Override {
     fn contradicts(&self, query: &Query) -> bool {
         let date = query.birth_date.and_then(whole_day).zip(self.birth_date);
         let nationality = query.nationality.as_ref().zip(self.nationality.as_ref());
-        date.is_some_and(|(queried, own)| queried != own) || nationality.is_some_and(|(queried, own)| queried != own)
+        date.is_some_and(|(queried, cleared)| queried != cleared) || nationality.is_some_and(|(queried, cleared)| queried != cleared)
     }
 }
 
 /// Whether the query has a document, plate or registration that equals or resembles the lookout's. The hit is then more
 /// than a shared name.
-fn query_has_own_number(lookout: &Lookout, query: &Query) -> bool {
-    let own = lookout.number_keys();
-    query.numbers().into_iter().any(|(kind, number)| shares_key(&own, kind, number))
+fn query_has_listed_number(lookout: &Lookout, query: &Query) -> bool {
+    let listed = lookout.number_keys();
+    query.numbers().into_iter().any(|(kind, number)| shares_key(&listed, kind, number))
 }
 
-/// Whether any lookup key of a number is in `own`, which must be sorted.
-fn shares_key(own: &[NumberKey], kind: NumberKind, number: &str) -> bool {
-    Number::new(kind, number).keys().iter().any(|key| own.binary_search(key).is_ok())
+/// Whether any lookup key of a number is in `listed`, which must be sorted.
+fn shares_key(listed: &[NumberKey], kind: NumberKind, number: &str) -> bool {
+    Number::new(kind, number).keys().iter().any(|key| listed.binary_search(key).is_ok())
 }
 
 /// The day, if the date is exact.
@@ -100,25 +100,25 @@ pub(crate) fn whole_day(date: BirthDate) -> Option<PartialDate> {
 
 /// Whether a day could be the listed person's date of birth: within its range, or with day and month swapped. 1 January
 /// counts as the whole year.
-pub(crate) fn may_be(own: BirthDate, day: PartialDate) -> bool {
+pub(crate) fn may_be(listed: BirthDate, day: PartialDate) -> bool {
     let is_within = |date| is_within(date, day);
-    is_within(own) || (birth_date::is_impossible(own) && birth_date::readings(own).into_iter().any(is_within))
+    is_within(listed) || (birth_date::is_impossible(listed) && birth_date::readings(listed).into_iter().any(is_within))
 }
 
-fn is_within(own: BirthDate, day: PartialDate) -> bool {
+fn is_within(listed: BirthDate, day: PartialDate) -> bool {
     let parts = |date: PartialDate| (date.year(), date.month(), date.day());
     let (year, month, of_month) = parts(day);
-    if let Some(exact) = whole_day(own)
+    if let Some(exact) = whole_day(listed)
         && parts(exact) != (exact.year(), Some(1), Some(1))
     {
         return parts(exact) == (year, month, of_month) || parts(exact) == (year, of_month, month);
     }
-    let last = own.to.unwrap_or(own.from);
-    let only_year = own.circa || whole_day(own).is_some();
-    let slack = if own.circa { CIRCA_YEARS } else { 0 };
+    let last = listed.to.unwrap_or(listed.from);
+    let only_year = listed.circa || whole_day(listed).is_some();
+    let slack = if listed.circa { CIRCA_YEARS } else { 0 };
     let first = match only_year {
-        true => (own.from.year() - slack, 1, 1),
-        false => (own.from.year(), own.from.month().unwrap_or(1), own.from.day().unwrap_or(1)),
+        true => (listed.from.year() - slack, 1, 1),
+        false => (listed.from.year(), listed.from.month().unwrap_or(1), listed.from.day().unwrap_or(1)),
     };
     let last = match only_year {
         true => (last.year() + slack, 12, 31),

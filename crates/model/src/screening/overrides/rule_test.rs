@@ -74,7 +74,7 @@ fn accents_are_folded_and_letters_of_other_scripts_are_not() {
 
 #[test]
 fn an_identifier_that_may_be_the_lookouts_does_not_distinguish() {
-    for (own, may) in [
+    for (listed, may_be_same) in [
         ("1985-06-07", true),
         // Day and month swapped.
         ("1985-07-06", true),
@@ -92,11 +92,11 @@ fn an_identifier_that_may_be_the_lookouts_does_not_distinguish() {
         ("1985-06-08/1990", false),
         ("1980/1985-06", true),
     ] {
-        let lookout = wanted(&["1950-03-04", own], &["RU 1"]);
+        let lookout = wanted(&["1950-03-04", listed], &["RU 1"]);
         let found = distinct_override().check_distinct(&lookout);
-        assert_eq!(found.as_ref().err().map(|error| error.field.as_str()), may.then_some("birth_date"), "{own}");
+        assert_eq!(found.as_ref().err().map(|error| error.field.as_str()), may_be_same.then_some("birth_date"), "{listed}");
         let query = query_for("", "", "BG123456");
-        assert_eq!(distinct_override().applies(&lookout, &query, BEFORE), !may, "{own}: voids the whole override");
+        assert_eq!(distinct_override().applies(&lookout, &query, BEFORE), !may_be_same, "{listed}: voids the whole override");
     }
     let shared = wanted(&["1970-01-02"], &["RU 1", "bg.123.456"]);
     assert_eq!(distinct_override().check_distinct(&shared).expect_err("shared").field, "documents[0]");
@@ -113,7 +113,7 @@ fn a_traveller_with_the_lookouts_plate_is_not_cleared() {
 
 fn number() -> impl Strategy<Value = String> {
     // Few distinct numbers, so that they collide, in several spellings.
-    (0..4_u8, 0..3_u8).prop_map(|(number, way)| match way {
+    (0..4_u8, 0..3_u8).prop_map(|(number, spelling)| match spelling {
         0 => format!("AB{number}"),
         1 => format!("a-b {number}"),
         _ => format!("Ａb/{number}"),
@@ -172,14 +172,14 @@ proptest! {
         }
         prop_assert!(at < content.expires);
         prop_assert!(may_be_told_apart(&query));
-        let own: Vec<String> = lookout.documents.iter().map(|document| normalise_number(&document.number)).collect();
+        let listed: Vec<String> = lookout.documents.iter().map(|document| normalise_number(&document.number)).collect();
         let queried = query.document.as_deref().map(normalise_number);
-        prop_assert!(queried.as_ref().is_none_or(|queried| !own.contains(queried)), "a document of the lookout");
+        prop_assert!(queried.as_ref().is_none_or(|queried| !listed.contains(queried)), "a document of the lookout");
         let by_document = queried.is_some_and(|queried| content.documents.iter().any(|n| normalise_number(n) == queried));
         let whole = query.birth_date.filter(|date| date.to_string().len() == 10).map(|date| date.from);
         prop_assert!(by_document || (whole.is_some() && whole == content.birth_date && query.name.is_some()));
         prop_assert!(by_document || lookout.birth_dates.iter().all(|date| Some(date.from) != whole || date.to.is_some()));
-        prop_assert!(content.documents.iter().all(|number| !own.contains(&normalise_number(number))));
+        prop_assert!(content.documents.iter().all(|number| !listed.contains(&normalise_number(number))));
     }
 
     #[test]
@@ -190,9 +190,9 @@ proptest! {
     }
 
     #[test]
-    fn a_query_with_the_distinguishing_identifier_is_overridden(content in override_(), lookout in lookout(), way in 0..3_usize) {
+    fn a_query_with_the_distinguishing_identifier_is_overridden(content in override_(), lookout in lookout(), spelling in 0..3_usize) {
         prop_assume!(content.check_distinct(&lookout).is_ok() && content.expires > UnixMillis(0));
-        let written = |number: &str| [number.to_string(), number.to_lowercase(), format!(" {number}-")][way].clone();
+        let written = |number: &str| [number.to_string(), number.to_lowercase(), format!(" {number}-")][spelling].clone();
         for number in &content.documents {
             let query = query_for("Anybody Else", "", &written(number));
             prop_assert!(content.applies(&lookout, &query, UnixMillis(0)));
@@ -207,15 +207,15 @@ proptest! {
     fn a_listed_date_of_birth_does_not_distinguish(year in 1900..=2000_i16, month in 1..=12_u8, day in 1..=28_u8, shape in 0..5_u8) {
         let day = PartialDate::new(year, Some(month), Some(day)).expect("date");
         let text = day.to_string();
-        let own = match shape {
+        let listed = match shape {
             0 => text.clone(),
             1 => text[..7].to_string(),
             2 => text[..4].to_string(),
             3 => format!("circa {}", year + 2),
             _ => format!("{}/{}", year - 1, &text[..7]),
         };
-        prop_assert!(may_be(own.parse().expect("date"), day), "{own} and {text}");
-        prop_assert!(!may_be(own.parse().expect("date"), PartialDate::new(year + 5, Some(month), day.day()).expect("date")));
+        prop_assert!(may_be(listed.parse().expect("date"), day), "{listed} and {text}");
+        prop_assert!(!may_be(listed.parse().expect("date"), PartialDate::new(year + 5, Some(month), day.day()).expect("date")));
     }
 }
 
@@ -230,7 +230,7 @@ fn without_approval_only_a_plainly_different_date_of_birth_is_cleared() {
         reason: "another man".into(),
         expires: UnixMillis(2),
     };
-    let [alone, approved] = [false, true].map(|is_approved| Opened { content: content.clone(), is_approved });
+    let [unapproved, approved] = [false, true].map(|is_approved| Opened { content: content.clone(), is_approved });
     for (listed, shown, is_cleared) in [
         (&["1970-05-19"][..], "1985-06-07", true),
         (&["1970"], "1985-06-07", true),
@@ -245,12 +245,12 @@ fn without_approval_only_a_plainly_different_date_of_birth_is_cleared() {
         (&[], "1985-06-07", false),
     ] {
         let (lookout, query) = (wanted(listed, &[]), query_for("Ivan Petrov", shown, "BG123456"));
-        assert_eq!(alone.applies(&lookout, &query, UnixMillis(1)), is_cleared, "{listed:?} {shown}");
+        assert_eq!(unapproved.applies(&lookout, &query, UnixMillis(1)), is_cleared, "{listed:?} {shown}");
         assert!(
-            approved.applies(&lookout, &query, UnixMillis(1)) && alone.waits(&lookout) && !approved.waits(&lookout)
+            approved.applies(&lookout, &query, UnixMillis(1)) && unapproved.waits(&lookout) && !approved.waits(&lookout)
         );
     }
-    for opened in [alone, approved] {
+    for opened in [unapproved, approved] {
         assert_eq!(Opened::decode(&opened.encode().expect("encodes")).expect("decodes"), opened);
     }
 }

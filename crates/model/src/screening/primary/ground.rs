@@ -128,7 +128,7 @@ impl FromStr for Ground {
         let bad = || Invalid::new("ground", "expected a cause, a place and the id of a record".into());
         let mut parts = text.split(' ');
         let cause = parts.next().and_then(Cause::from_code).ok_or_else(bad)?;
-        let whom = parts.next().and_then(|place| place.parse().ok()).ok_or_else(bad)?;
+        let whom = parts.next().and_then(|position| position.parse().ok()).ok_or_else(bad)?;
         let record = parts.next().map(str::parse).transpose()?;
         if parts.next().is_some() { Err(bad()) } else { Ok(Self { cause, whom, record }) }
     }

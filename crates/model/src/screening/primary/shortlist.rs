@@ -95,9 +95,9 @@ fn sort(hits: &mut Vec<Hit>) {
 fn best_of_each_cause(hits: &[Hit]) -> Vec<RecordId> {
     let mut best = BTreeMap::new();
     for hit in hits.iter().filter(|hit| hit.overridden.is_none()) {
-        let own = (Reverse(rank_score(hit.score, &hit.evidence)), hit.id);
+        let ranking = (Reverse(rank_score(hit.score, &hit.evidence)), hit.id);
         for cause in causes(hit) {
-            best.entry(cause).and_modify(|best| *best = own.min(*best)).or_insert(own);
+            best.entry(cause).and_modify(|best| *best = ranking.min(*best)).or_insert(ranking);
         }
     }
     best.into_values().map(|(_, id)| id).collect()

@@ -72,12 +72,12 @@ impl Travels {
     fn visits(&self) -> Vec<Visit<'_>> {
         let settled = self.settled_until();
         let moves = |it: &&Passage| is_entry(&it.crossing) || it.crossing.disposition == "departed";
-        let own = self.passages.iter().filter(moves).filter(|it| self.is_own(it) && Some(it.day) > settled);
-        let (own, mut unmatched) = (Vec::from_iter(own), Vec::from_iter(self.stays_as_visitor()));
+        let passages_made = self.passages.iter().filter(moves).filter(|it| self.is_own(it) && Some(it.day) > settled);
+        let (passages_made, mut unmatched) = (Vec::from_iter(passages_made), Vec::from_iter(self.stays_as_visitor()));
         let mut visits = Vec::new();
-        for (place, entry) in own.iter().copied().enumerate().filter(|(_, it)| is_entry(&it.crossing)) {
+        for (index, entry) in passages_made.iter().copied().enumerate().filter(|(_, it)| is_entry(&it.crossing)) {
             let stay = unmatched.iter().position(|it| it.is_of(entry)).map(|at| unmatched.swap_remove(at));
-            let end = match (stay.map(End::of), own.get(place + 1)) {
+            let end = match (stay.map(End::of), passages_made.get(index + 1)) {
                 (Some(End::On(day)), _) => End::On(day),
                 (_, Some(next)) if is_entry(&next.crossing) => End::By(next.day),
                 (_, Some(next)) => End::On(next.day),
@@ -102,13 +102,13 @@ impl Travels {
     /// an outbound traveller, which counts until today.
     pub fn allowance(&self, terms: &Terms, limit: StayLimit, today: Day, direction: Direction) -> Allowance {
         let (visits, mut known, mut possible) = (self.visits(), Vec::<Span>::new(), Vec::<Span>::new());
-        for (place, visit) in visits.iter().enumerate().filter(|(_, it)| terms.limit(it.class) == Some(limit)) {
+        for (index, visit) in visits.iter().enumerate().filter(|(_, it)| terms.limit(it.class) == Some(limit)) {
             let first = visit.arrived;
             let term = match visit.until {
                 Some(AdmitUntil::Day(last)) => last,
                 _ => first.plus(limit.days.saturating_sub(1)),
             };
-            let (at_least, at_most) = match (visit.end, visits.get(place + 1)) {
+            let (at_least, at_most) = match (visit.end, visits.get(index + 1)) {
                 (End::On(day), _) => (day, day),
                 (End::By(day), _) => (first, day.min(term)),
                 (End::Open, Some(next)) => (first, next.arrived.min(term)),

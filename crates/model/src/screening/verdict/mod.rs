@@ -91,10 +91,10 @@ impl Findings {
     pub fn merged(mut self, other: &Self) -> Self {
         self.causes.extend(&other.causes);
         self.flags.extend(&other.flags);
-        for (own, others) in [(&mut self.instructions, &other.instructions), (&mut self.unchecked, &other.unchecked)] {
+        for (lines, others) in [(&mut self.instructions, &other.instructions), (&mut self.unchecked, &other.unchecked)] {
             for line in others {
-                if !own.contains(line) {
-                    own.push(line.clone());
+                if !lines.contains(line) {
+                    lines.push(line.clone());
                 }
             }
         }

@@ -55,7 +55,7 @@ impl Export {
                 return Ok(false);
             }
             examined += 1;
-            if moves(year, key, value)? {
+            if is_archived_with(year, key, value)? {
                 bytes += key.len() + value.len();
                 rows.0.insert(key.to_vec(), value.to_vec());
             }
@@ -70,7 +70,7 @@ pub fn deletions(state: &State<'_>, year: &Year, segment: &Segment) -> Result<Ve
     let (mut writes, to) = (Vec::new(), [segment.last.clone(), vec![0]].concat());
     let range = Range { state, from: segment.first.clone(), to, reversed: false };
     range.visit(&mut |key, value| {
-        if moves(year, key, value)? {
+        if is_archived_with(year, key, value)? {
             writes.push(Write::Table(RowChange { key: key.to_vec(), value: None }));
         }
         Ok(true)
@@ -79,7 +79,7 @@ pub fn deletions(state: &State<'_>, year: &Year, segment: &Segment) -> Result<Ve
 }
 
 /// Whether a row is archived with a year. Commands depend on this, so it must never change.
-fn moves(year: &Year, key: &[u8], value: &[u8]) -> Result<bool> {
+fn is_archived_with(year: &Year, key: &[u8], value: &[u8]) -> Result<bool> {
     if let Some((number, node)) = node_in(key) {
         // The peaks (the roots of the largest complete subtrees) stay local. They give the year's final root, which a
         // restored cluster must sign again.

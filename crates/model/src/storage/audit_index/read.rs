@@ -27,8 +27,8 @@ pub(crate) struct Search {
 }
 
 impl Search {
-    pub fn new(ways: &[FoundBy], range: Range<u64>, order: Order, wanted: usize) -> Self {
-        Self { keys: ways.iter().map(IndexKey::of_way).collect(), range, order, wanted }
+    pub fn new(lookups: &[FoundBy], range: Range<u64>, order: Order, wanted: usize) -> Self {
+        Self { keys: lookups.iter().map(IndexKey::of_lookup).collect(), range, order, wanted }
     }
 
     /// Adds matching leaves to `found`, which may already hold leaves that come earlier in the search's order. The
@@ -53,17 +53,17 @@ impl Search {
     }
 
     fn in_year(&self, state: &State<'_>, year: &Range<u64>, found: &mut BTreeSet<u64>) -> Result<()> {
-        let held_from = |depth, number| year.start + moved(depth, number, year.end - year.start);
-        let newest = self.within(&(held_from(0, 0)..year.end));
+        let first_leaf_of = |depth, number| year.start + moved(depth, number, year.end - year.start);
+        let newest = self.within(&(first_leaf_of(0, 0)..year.end));
         visit_summaries(state, &newest, year.end, |first, row| {
             let hits = row.postings(first).filter(|it| self.keys.contains(&it.key) && newest.contains(&it.leaf));
             found.extend(hits.map(|it| it.leaf));
         })?;
         for &key in &self.keys {
-            let mut end = held_from(0, 0);
+            let mut end = first_leaf_of(0, 0);
             for depth in 1..=LAST_DEPTH {
                 let number = key.bin_at(depth);
-                let start = held_from(depth, number);
+                let start = first_leaf_of(depth, number);
                 self.in_bin(state, Bin::Own { key, depth }, year.start..end, key, found)?;
                 self.in_bin(state, Bin::Shared { depth, number }, start..end, key, found)?;
                 end = start;
@@ -72,16 +72,16 @@ impl Search {
         Ok(())
     }
 
-    /// Searches a bin whose rows all lie within `held`.
+    /// Searches a bin whose rows all lie within `bin_leaves`.
     fn in_bin(
         &self,
         state: &State<'_>,
         bin: Bin,
-        held: Range<u64>,
+        bin_leaves: Range<u64>,
         key: IndexKey,
         found: &mut BTreeSet<u64>,
     ) -> Result<()> {
-        let (range, mut hits) = (self.within(&held), 0);
+        let (range, mut hits) = (self.within(&bin_leaves), 0);
         if range.is_empty() {
             return Ok(());
         }
@@ -94,10 +94,10 @@ impl Search {
         };
         let rows = |from: u64, to: u64| POSTINGS.scan(state).from(&(bin, from)).before(&(bin, to));
         if self.order == Order::OldestFirst {
-            return rows(range.start, held.end).each(|(_, last), row| take(row) && last + 1 < range.end);
+            return rows(range.start, bin_leaves.end).each(|(_, last), row| take(row) && last + 1 < range.end);
         }
         // The first row that ends after the range may begin within it.
-        for row in rows(range.end, held.end).values(1)? {
+        for row in rows(range.end, bin_leaves.end).values(1)? {
             take(row);
         }
         rows(range.start, range.end).reversed().each(|_, row| take(row))
@@ -144,8 +144,8 @@ pub(crate) fn leaf_with_hash(state: &State<'_>, range: Range<u64>, hash: &Hash) 
 }
 
 /// Whether a leaf has any of these lookup keys. `None` if the leaf has no summary.
-pub(crate) fn is_found(state: &State<'_>, ways: &[FoundBy], leaf: u64) -> Result<Option<bool>> {
-    let (keys, mut is_found): (Vec<IndexKey>, _) = (ways.iter().map(IndexKey::of_way).collect(), None);
+pub(crate) fn is_found(state: &State<'_>, lookups: &[FoundBy], leaf: u64) -> Result<Option<bool>> {
+    let (keys, mut is_found): (Vec<IndexKey>, _) = (lookups.iter().map(IndexKey::of_lookup).collect(), None);
     visit_summaries(state, &(leaf..leaf.saturating_add(1)), u64::MAX, |first, row| {
         is_found = (first <= leaf).then(|| row.postings(first).any(|it| it.leaf == leaf && keys.contains(&it.key)));
     })?;

@@ -21,7 +21,7 @@ const TOKEN: u8 = 6;
 const HASHED: u8 = 0x80;
 
 const KEY_BYTES: usize = 17;
-/// A key, and the place of its leaf in the summary row.
+/// A key, and the position of its leaf in the summary row.
 const SUMMARY_BYTES: usize = KEY_BYTES + 1;
 /// A key, and the index of its leaf.
 const POSTING_BYTES: usize = KEY_BYTES + 8;
@@ -49,8 +49,8 @@ impl IndexKey {
         Self::new(kind, &id)
     }
 
-    pub(super) fn of_way(way: &FoundBy) -> Self {
-        match way {
+    pub(super) fn of_lookup(lookup: &FoundBy) -> Self {
+        match lookup {
             FoundBy::User(user) => Self::of_code(USER, user),
             FoundBy::Port(port) => Self::of_code(PORT, port),
             FoundBy::Session(session) => Self::new(SESSION, session),
@@ -143,14 +143,14 @@ impl Stored for LeafSummaries {
 
 impl LeafSummaries {
     pub(super) fn push(&mut self, hash: &Hash, event: &EventDraft) {
-        let place = self.hashes().len() as u8;
+        let position = self.hashes().len() as u8;
         self.hashes.extend_from_slice(hash);
         if event.header.version >= WITH_CIRCUMSTANCES {
             let keys = IndexKey::of_event(event);
             self.keys.reserve(keys.size_hint().0 * SUMMARY_BYTES);
             for key in keys {
                 key.write(&mut self.keys);
-                self.keys.push(place);
+                self.keys.push(position);
             }
         }
     }

@@ -80,18 +80,18 @@ fn answers(state: &State<'_>) -> Result<Vec<String>> {
     for index in
         (0..SIZE).step_by(431).chain(190..210).chain([1_023, 1_024, FIRST_YEAR_END - 1, FIRST_YEAR_END, SIZE - 1])
     {
-        let ways = [
+        let lookups = [
             FoundBy::User(user(index)),
             FoundBy::Port(format!("P{}", index % 40)),
             FoundBy::Session(id(index % 300)),
             FoundBy::Changed(RecordId(id(index / 2))),
             FoundBy::Token(Token(id(index))),
         ];
-        for ways in ways.chunks(1).chain([&ways[1..]]) {
-            let pages = (state.leaves_found(ways, index / 2, 9)?, state.leaves_found_in(ways, &(150..index), 60)?);
-            let newest = (state.newest_found(ways, index + 1, 9)?, state.newest_found_in(ways, &(index..SIZE), 60)?);
-            let filter = (state.is_found_by(ways, index)?, state.is_found_by(ways, index + 1)?);
-            answers.push(format!("{index} {ways:?} {pages:?} {newest:?} {filter:?}"));
+        for lookups in lookups.chunks(1).chain([&lookups[1..]]) {
+            let pages = (state.leaves_found(lookups, index / 2, 9)?, state.leaves_found_in(lookups, &(150..index), 60)?);
+            let newest = (state.newest_found(lookups, index + 1, 9)?, state.newest_found_in(lookups, &(index..SIZE), 60)?);
+            let filter = (state.is_found_by(lookups, index)?, state.is_found_by(lookups, index + 1)?);
+            answers.push(format!("{index} {lookups:?} {pages:?} {newest:?} {filter:?}"));
         }
         let shard = shards.at(index + 1);
         let proof = state.inclusion(shard, index - shard.first, shards.end(shard) - shard.first)?;
@@ -170,7 +170,7 @@ fn postings_are_found_at_every_depth_and_take_few_rows() {
 
 #[test]
 fn keys_keep_their_stored_form_and_their_bins() {
-    let key = IndexKey::of_way(&FoundBy::Port("2404".into()));
+    let key = IndexKey::of_lookup(&FoundBy::Port("2404".into()));
     let stored = to_hex(&POSTINGS.key(&(Bin::Own { key, depth: 1 }, 7)));
     assert_eq!(stored, "f5000332343034000000000000000000000004010000000000000007");
     assert_eq!([1, 2, 3].map(|depth| key.bin_at(depth)), [36, 3172, 23652]);
@@ -183,15 +183,15 @@ proptest! {
     /// Follows the postings of one hash through the splits, past the second split of a bin at depth 2.
     #[test]
     fn readers_know_where_the_splits_have_left_each_leaf(hash: u64, size in 0..9_000_000_u64, middle in 0..9_000_000_u64) {
-        let (middle, mut left) = (middle.min(size), [0; LAST_DEPTH as usize]);
+        let (middle, mut moved_until) = (middle.min(size), [0; LAST_DEPTH as usize]);
         for Split { depth, number, leaves } in splits(0, middle).chain(splits(middle, size)) {
             let at = usize::from(depth);
             if number == bin_number(depth, hash) {
-                prop_assert_eq!(leaves.start, left[at]);
-                prop_assert!(at == 0 || leaves.end == left[at - 1]);
-                left[at] = leaves.end;
+                prop_assert_eq!(leaves.start, moved_until[at]);
+                prop_assert!(at == 0 || leaves.end == moved_until[at - 1]);
+                moved_until[at] = leaves.end;
             }
         }
-        prop_assert_eq!([0, 1, 2].map(|depth| moved(depth, bin_number(depth, hash), size)), left);
+        prop_assert_eq!([0, 1, 2].map(|depth| moved(depth, bin_number(depth, hash), size)), moved_until);
     }
 }

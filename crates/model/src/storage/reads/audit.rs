@@ -30,50 +30,50 @@ impl State<'_> {
 
     /// The indexes, starting at `from`, of the leaves under any of these lookup keys, in order, and whether more may
     /// follow.
-    pub fn leaves_found(&self, ways: &[FoundBy], from: u64, limit: usize) -> Result<Page<u64>> {
-        self.leaves_found_in(ways, &(from..u64::MAX), limit)
+    pub fn leaves_found(&self, lookups: &[FoundBy], from: u64, limit: usize) -> Result<Page<u64>> {
+        self.leaves_found_in(lookups, &(from..u64::MAX), limit)
     }
 
     /// The same within a range.
     #[doc(hidden)]
-    pub fn leaves_found_in(&self, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Page<u64>> {
+    pub fn leaves_found_in(&self, lookups: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Page<u64>> {
         let (mut found, wanted) = (BTreeSet::new(), limit.saturating_add(1));
         // Leaves from before feature level 14 have a row for each lookup key, and precede all others.
-        for way in ways {
+        for lookup in lookups {
             let mut rows = 0;
-            self.scan(&keys::leaf_row(way, range.start), &keys::leaf_row(way, range.end), &mut |key, _| {
+            self.scan(&keys::leaf_row(lookup, range.start), &keys::leaf_row(lookup, range.end), &mut |key, _| {
                 found.extend(keys::row_leaf(key));
                 rows += 1;
                 rows < wanted
             })?;
         }
-        Search::new(ways, range.clone(), Order::OldestFirst, wanted).run(self, &mut found)?;
+        Search::new(lookups, range.clone(), Order::OldestFirst, wanted).run(self, &mut found)?;
         Ok(Page { cut: found.len() > limit, rows: found.into_iter().take(limit).collect() })
     }
 
     /// Whether any of these lookup keys finds a leaf.
     #[doc(hidden)]
-    pub fn is_found_by(&self, ways: &[FoundBy], index: u64) -> Result<bool> {
-        if let Some(is_found) = is_found(self, ways, index)? {
+    pub fn is_found_by(&self, lookups: &[FoundBy], index: u64) -> Result<bool> {
+        if let Some(is_found) = is_found(self, lookups, index)? {
             return Ok(is_found);
         }
-        let row = ways.iter().find_map(|way| self.get(&keys::leaf_row(way, index)).transpose());
+        let row = lookups.iter().find_map(|lookup| self.get(&keys::leaf_row(lookup, index)).transpose());
         Ok(row.transpose()?.is_some())
     }
 
     /// The indexes of the newest leaves below `before` under any of these lookup keys, newest first.
-    pub fn newest_found(&self, ways: &[FoundBy], before: u64, limit: usize) -> Result<Vec<u64>> {
-        self.newest_found_in(ways, &(0..before), limit)
+    pub fn newest_found(&self, lookups: &[FoundBy], before: u64, limit: usize) -> Result<Vec<u64>> {
+        self.newest_found_in(lookups, &(0..before), limit)
     }
 
     /// The same within a range.
-    pub fn newest_found_in(&self, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Vec<u64>> {
+    pub fn newest_found_in(&self, lookups: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Vec<u64>> {
         let mut found = BTreeSet::new();
-        Search::new(ways, range.clone(), Order::NewestFirst, limit).run(self, &mut found)?;
-        let older = if found.len() < limit { ways } else { &[] };
-        for way in older {
+        Search::new(lookups, range.clone(), Order::NewestFirst, limit).run(self, &mut found)?;
+        let older = if found.len() < limit { lookups } else { &[] };
+        for lookup in older {
             let mut rows = 0;
-            self.scan_back(&keys::leaf_row(way, range.start), &keys::leaf_row(way, range.end), &mut |key, _| {
+            self.scan_back(&keys::leaf_row(lookup, range.start), &keys::leaf_row(lookup, range.end), &mut |key, _| {
                 found.extend(keys::row_leaf(key));
                 rows += 1;
                 rows < limit
@@ -157,8 +157,8 @@ impl State<'_> {
             return Ok(closed);
         }
         let (published, shards) = (self.published()?, self.shards()?);
-        let is_of = published.latest.as_ref().is_some_and(|latest| shards.at(latest.size).year == year);
-        Ok(if is_of { published } else { Published { split_at: published.split_at, ..Published::default() } })
+        let is_of_year = published.latest.as_ref().is_some_and(|latest| shards.at(latest.size).year == year);
+        Ok(if is_of_year { published } else { Published { split_at: published.split_at, ..Published::default() } })
     }
 
     /// The root of the audit log at this size, in the year in which it reached that size. `None` if the log is smaller.

@@ -33,15 +33,15 @@ impl State<'_> {
     ) -> Result<Vec<Posted>> {
         let mut rows = Vec::new();
         while from.as_slice() < to {
-            let mut passed = None;
+            let mut skipped = None;
             self.scan(&from, to, &mut |key, value| {
-                passed = keys::lane_of(key).filter(|lane| !wanted(*lane));
-                if passed.is_none() {
+                skipped = keys::lane_of(key).filter(|lane| !wanted(*lane));
+                if skipped.is_none() {
                     rows.push(Posted::from_row(key, value));
                 }
-                passed.is_none() && rows.len() < limit
+                skipped.is_none() && rows.len() < limit
             })?;
-            match passed {
+            match skipped {
                 Some(lane) => from = after_prefix(&keys::outbox_lane(lane)),
                 None => break,
             }

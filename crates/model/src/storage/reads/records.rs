@@ -88,7 +88,7 @@ impl State<'_> {
 
     /// The records with a token, newest first, after a position in that order.
     pub fn timed(&self, token: Token, after: Option<Timed>, limit: usize) -> Result<Vec<Timed>> {
-        TIMED.under(self, &(token,)).after(after.map(|place| (token, place))).keys(limit, |(_, place)| place)
+        TIMED.under(self, &(token,)).after(after.map(|position| (token, position))).keys(limit, |(_, position)| position)
     }
 
     /// Newest versions of records after an id in key order (slot, then id), as many as `limit`.
@@ -101,8 +101,8 @@ impl State<'_> {
         let (from, mut changes) = (FEED.key(&(above.saturating_add(1), 0)), Vec::new());
         Range { state: self, from, to: after_prefix(FEED.tag), reversed: false }.visit(&mut |key, row| {
             let (index, _) = FEED.parse(key).ok_or_else(|| damaged(key, "the key does not match its table"))?;
-            let room = limit - changes.len();
-            changes.extend(changes_in(key, row)?.into_iter().take(room).map(|change| Fed { index, change }));
+            let remaining = limit - changes.len();
+            changes.extend(changes_in(key, row)?.into_iter().take(remaining).map(|change| Fed { index, change }));
             Ok(changes.len() < limit)
         })?;
         Ok(changes)

@@ -44,18 +44,18 @@ impl State<'_> {
         let from = boundary(after.unwrap_or(tally::marked(Token([0; 16]))), UnixMillis(0));
         let end = boundary(tally::marked(Token([u8::MAX; 16])), UnixMillis(0));
         let next = TIMED.scan(self).after(Some(from)).before(&end).keys(1, |key| key)?.pop();
-        let Some((token, place)) = next else { return Ok(None) };
-        let missing = || damaged(&TIMED.key(&(token, place)), "its crossing is missing");
-        Ok(Some((token, self.record(place.dataset, place.id)?.ok_or_else(missing)?)))
+        let Some((token, position)) = next else { return Ok(None) };
+        let missing = || damaged(&TIMED.key(&(token, position)), "its crossing is missing");
+        Ok(Some((token, self.record(position.dataset, position.id)?.ok_or_else(missing)?)))
     }
 
     /// How many crossings have a token on each of these days, except in some slots.
     pub fn tally(&self, token: Token, days: Range<Day>, except: &SlotSet) -> Result<Vec<u64>> {
         let mut counts = vec![0; days.end.0.saturating_sub(days.start.0) as usize];
         let rows = TIMED.under(self, &(token,)).after(Some(boundary(token, days.end.start())));
-        rows.before(&boundary(token, days.start.start())).each(|(_, place), ()| {
-            if let Some(count) = counts.get_mut(Day::of(place.at).0.wrapping_sub(days.start.0) as usize) {
-                *count += u64::from(!except.contains(place.id.slot()));
+        rows.before(&boundary(token, days.start.start())).each(|(_, position), ()| {
+            if let Some(count) = counts.get_mut(Day::of(position.at).0.wrapping_sub(days.start.0) as usize) {
+                *count += u64::from(!except.contains(position.id.slot()));
             }
             true
         })?;

@@ -34,16 +34,16 @@ impl State<'_> {
     /// The open accounts whose control officer is closed or purged, each with that officer. It reads every account.
     #[doc(hidden)]
     pub fn orphaned_accounts(&self) -> Result<Vec<(UserId, UserId)>> {
-        let (mut open, mut kept) = (BTreeSet::new(), Vec::new());
+        let (mut open, mut supervised) = (BTreeSet::new(), Vec::new());
         PROFILES.scan(self).each(|user, account| {
             if !account.is_closed() {
-                kept.extend(account.control_officer.map(|officer| (user.clone(), officer)));
+                supervised.extend(account.control_officer.map(|officer| (user.clone(), officer)));
                 open.insert(user);
             }
             true
         })?;
-        kept.retain(|(_, officer)| !open.contains(officer));
-        Ok(kept)
+        supervised.retain(|(_, officer)| !open.contains(officer));
+        Ok(supervised)
     }
 
     /// All administrators, in order of id.

@@ -52,15 +52,15 @@ impl Candidates {
     ) -> Result<Self, Problem> {
         let (mut all, threshold, cutoff) = (Self::default(), scores.map(|it| it.threshold), scores.map(|it| it.cutoff));
         for request in &requests {
-            let from = |threshold| ScreenWithRecordsRequest {
+            let with_threshold = |threshold| ScreenWithRecordsRequest {
                 entity: Some(ScreenEntityRequest { threshold, limit: HITS_MAX as u32, ..request.clone() }),
                 ..wanted.clone()
             };
-            let mut answer = all.ask(client, from(cutoff), particulars).await?;
+            let mut answer = all.ask(client, with_threshold(cutoff), particulars).await?;
             // Nodes keep the most severe hits, so weak ones may have displaced a match.
             if answer.more_hits && cutoff < threshold {
                 all.add(ScreenResponse { more_hits: false, more_possible: true, ..answer }, threshold)?;
-                answer = all.ask(client, from(threshold), particulars).await?;
+                answer = all.ask(client, with_threshold(threshold), particulars).await?;
             }
             all.verdict = answer.verdict.take();
             all.add(answer, threshold)?;
@@ -121,11 +121,11 @@ impl Candidates {
             Entry::Vacant(new) => {
                 new.insert(Candidate { hit, is_match, shares_number });
             }
-            Entry::Occupied(kept) => {
-                let kept = kept.into_mut();
-                kept.shares_number |= shares_number;
-                if (is_match, hit.score) > (kept.is_match, kept.hit.score) {
-                    (kept.is_match, kept.hit) = (is_match, hit);
+            Entry::Occupied(existing) => {
+                let existing = existing.into_mut();
+                existing.shares_number |= shares_number;
+                if (is_match, hit.score) > (existing.is_match, existing.hit.score) {
+                    (existing.is_match, existing.hit) = (is_match, hit);
                 }
             }
         }

@@ -115,7 +115,7 @@ impl Properties {
 
     /// A further name made of `firstName` and `lastName`, unless one of the `whole` names already contains both. None
     /// if either property has several values, because it is not known which belong together.
-    fn further_name(&mut self, whole: &[String]) -> Result<Option<String>, Problem> {
+    fn name_from_parts(&mut self, whole: &[String]) -> Result<Option<String>, Problem> {
         let is_single =
             |part: &&str| self.unread.get(*part).is_some_and(|it| it.as_array().is_none_or(|all| all.len() == 1));
         if !["firstName", "lastName"].iter().all(is_single) {
@@ -143,8 +143,8 @@ impl Properties {
     fn names(&mut self) -> Result<Vec<String>, Problem> {
         let mut whole = self.take(&NAMES)?;
         if self.read.contains_key("name") {
-            let further = self.further_name(&whole)?;
-            whole.extend(further);
+            let from_parts = self.name_from_parts(&whole)?;
+            whole.extend(from_parts);
             return Ok(whole);
         }
         let mut joined = vec![String::new()];

@@ -67,8 +67,8 @@ impl<'a> Filter<'a> {
     /// A request for as many full records as a page is likely to need. The caller adds the entity to screen.
     pub fn wanted_records(&self, limit: usize, subjects: Subjects) -> ScreenWithRecordsRequest {
         let all = 2 * HITS_MAX;
-        let is_open = self.needs_records() || !self.excluded_datasets.is_empty();
-        let count = if is_open { all } else { all.min(limit + self.excluded_ids.len()) };
+        let filters_later = self.needs_records() || !self.excluded_datasets.is_empty();
+        let count = if filters_later { all } else { all.min(limit + self.excluded_ids.len()) };
         ScreenWithRecordsRequest {
             entity: None,
             records: count as u32,

@@ -50,7 +50,7 @@ impl Page {
         total(self.results.len(), self.more_matches || self.more_weak)
     }
 
-    fn count_beyond(&mut self, is_match: bool) {
+    fn count_beyond_limit(&mut self, is_match: bool) {
         self.matches += usize::from(is_match);
         self.more_weak = true;
     }
@@ -108,11 +108,11 @@ impl<'a> Finder<'a> {
             if self.is_excluded_by_reference(&candidate.hit).await? {
                 continue;
             }
-            let is_beyond = page.results.len() >= limit;
-            if is_beyond && !(candidate.is_match && self.filter.needs_records()) {
+            let is_beyond_limit = page.results.len() >= limit;
+            if is_beyond_limit && !(candidate.is_match && self.filter.needs_records()) {
                 // The hit is counted without reading its record, so its schema is not checked. The total may therefore
                 // be too high, but never too low.
-                page.count_beyond(candidate.is_match);
+                page.count_beyond_limit(candidate.is_match);
                 continue;
             }
             let record = self.record_of(&candidates, &candidate.hit).await?;
@@ -120,8 +120,8 @@ impl<'a> Finder<'a> {
             if !(candidate.shares_number || may_be(lookout, subjects)) || !self.filter.admits_record(&record, lookout) {
                 continue;
             }
-            if is_beyond {
-                page.count_beyond(candidate.is_match);
+            if is_beyond_limit {
+                page.count_beyond_limit(candidate.is_match);
             } else {
                 let mut entity = entity::of(&record, lookout, self.system.wants_source_ids);
                 entity["explanations"] = explanations(&candidate.hit).into();

@@ -31,9 +31,9 @@ pub fn id<'a>(record: &'a LookoutRecord, lookout: &'a Lookout) -> Option<&'a str
 
 /// The id in the list. If a list entry was split into several lookouts, also the id of the first.
 pub fn referents<'a>(record: &'a LookoutRecord, lookout: &'a Lookout) -> impl Iterator<Item = &'a str> {
-    let own = id(record, lookout);
-    let is_first = move |first: &&str| own.and_then(|id| id.rsplit_once('~')).is_some_and(|(it, _)| it == *first);
-    own.into_iter().chain(notes(lookout, CONTINUES).find(is_first))
+    let list_id = id(record, lookout);
+    let is_first = move |first: &&str| list_id.and_then(|id| id.rsplit_once('~')).is_some_and(|(it, _)| it == *first);
+    list_id.into_iter().chain(notes(lookout, CONTINUES).find(is_first))
 }
 
 /// An id that names one lookout. Many lists number their entries, so a plain number gets its list as a prefix.

@@ -68,15 +68,15 @@ fn a_partial_answer_is_an_error_even_with_hits() {
 
 #[test]
 fn a_shortened_answer_must_fill_its_page() {
-    let cut = merged(ScreenResponse { more_hits: true, ..Default::default() }).expect("whole");
-    assert!(cut.check_page(0, 0, 5).is_err() && cut.check_page(5, 4, 5).is_err() && cut.check_page(5, 5, 5).is_ok());
+    let shortened = merged(ScreenResponse { more_hits: true, ..Default::default() }).expect("whole");
+    assert!(shortened.check_page(0, 0, 5).is_err() && shortened.check_page(5, 4, 5).is_err() && shortened.check_page(5, 5, 5).is_ok());
     let weak = merged(ScreenResponse { more_possible: true, ..Default::default() }).expect("whole");
     assert!(weak.check_page(0, 0, 5).is_err() && weak.check_page(1, 0, 5).is_ok());
     assert!(Candidates::default().check_page(0, 0, 5).is_ok());
 }
 
 #[test]
-fn a_match_is_not_displaced_by_a_higher_score_that_is_none() {
+fn a_match_is_not_displaced_by_a_higher_scoring_non_match() {
     let hits = vec![hit("a", 0.7), Hit { overridden: Some(Overridden::default()), ..hit("c", 0.99) }];
     let all = merged(ScreenResponse { hits, possible: vec![hit("a", 0.9), hit("b", 0.8)], ..Default::default() });
     let all = all.expect("whole");

@@ -66,7 +66,7 @@ async fn form_values(cx: &Cx) -> Result<StepView, Error> {
 
 async fn grantable(cx: &Cx, account: &v1::UserRecord) -> Result<Grantable, Error> {
     let session = cx.session()?;
-    let own = cx.send(users::GET, v1::GetUserRequest { user: session.user }).await?;
+    let own_account = cx.send(users::GET, v1::GetUserRequest { user: session.user }).await?;
     let (mut functions, mut agency) = (session.functions, &account.agency);
     // An administrator's rights to assign functions apply in every agency. They may also assign NCIC queries without
     // holding that function themselves.
@@ -75,7 +75,7 @@ async fn grantable(cx: &Cx, account: &v1::UserRecord) -> Result<Grantable, Error
         functions.extend((!cx.may(Function::NcicQuery)).then(|| Function::NcicQuery.to_string()));
     }
     functions.retain(|function| {
-        let rights = || own.assign.iter().filter(|it| it.function == *function && it.agency == *agency);
+        let rights = || own_account.assign.iter().filter(|it| it.function == *function && it.agency == *agency);
         account.datasets.iter().all(|dataset| rights().any(|it| it.dataset == *dataset))
     });
     let request = v1::ListRolesRequest { page_size: PAGE_MAX as u32, page_token: cx.form().get("after").into() };

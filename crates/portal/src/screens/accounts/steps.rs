@@ -57,8 +57,8 @@ pub struct Waiting {
 impl Authority {
     pub async fn of(cx: &Cx) -> Result<Self, Error> {
         let session = cx.session()?;
-        let own = cx.send(agencies::GET, v1::GetAgencyRequest { agency: session.agency }).await?;
-        let agency = own.agency.unwrap_or_default();
+        let response = cx.send(agencies::GET, v1::GetAgencyRequest { agency: session.agency }).await?;
+        let agency = response.agency.unwrap_or_default();
         let in_small_team = Team::of(cx).await?.small_team.contains(&session.user);
         Ok(Self { user: session.user, functions: session.functions, agency, in_small_team, now: cx.now() })
     }
@@ -72,7 +72,7 @@ impl Authority {
         let (active, frozen, operator) = (state == State::Active, account.frozen, self.agency.operator);
         let national = self.agency.national.contains(&self.user) && (operator || self.agency.id == account.agency);
         let controls = account.control_officer == self.user;
-        let above = controls || national;
+        let is_superior = controls || national;
         let reinstates = ((controls || self.in_small_team) && account.agreed_by != self.user)
             || (account.supervisors.contains(&self.user) && !account.supervisors.contains(&account.agreed_by));
         let justified = file.and_then(|file| file.justified.as_ref());
@@ -95,23 +95,23 @@ impl Authority {
             ("justify", Function::UserRequest, national || (operator && !may(Function::FunctionGrant))),
             ("extend", Function::FunctionGrant, operator && national && active && !frozen),
             ("confirm-extension", Function::UserApprove, operator && active && has_extension),
-            ("remove-datasets", Function::FunctionGrant, above && account.datasets.len() > 1),
+            ("remove-datasets", Function::FunctionGrant, is_superior && account.datasets.len() > 1),
             ("approve", Function::UserApprove, state == State::Requested && approves),
-            ("certify", Function::UserCertify, above && active),
+            ("certify", Function::UserCertify, is_superior && active),
             ("grant", Function::FunctionGrant, (controls || self.in_small_team) && active && !frozen),
-            ("revoke", Function::FunctionGrant, above && has_grants),
+            ("revoke", Function::FunctionGrant, is_superior && has_grants),
             ("affirm", Function::FunctionGrant, controls && frozen),
             ("ports", Function::FunctionGrant, controls),
             ("superiors", Function::FunctionGrant, national),
-            ("reset-password", Function::FunctionGrant, above && active),
-            ("enrol", Function::FunctionGrant, above && active),
-            ("signing-key", Function::FunctionGrant, above && active),
-            ("unlock", Function::FunctionGrant, above && active),
+            ("reset-password", Function::FunctionGrant, is_superior && active),
+            ("enrol", Function::FunctionGrant, is_superior && active),
+            ("signing-key", Function::FunctionGrant, is_superior && active),
+            ("unlock", Function::FunctionGrant, is_superior && active),
             ("end-sessions", Function::SessionEnd, active),
-            ("suspend", Function::UserSuspend, above && active),
+            ("suspend", Function::UserSuspend, is_superior && active),
             ("suspend-opr", Function::UserSuspend, operator && active && may(Function::StandingRecord)),
             ("reinstate", Function::UserReinstate, state == State::Suspended && reinstates),
-            ("close", Function::UserClose, above),
+            ("close", Function::UserClose, is_superior),
         ]
         .into_iter()
         .filter_map(|(step, function, possible)| (possible && may(function)).then_some(step))

@@ -51,13 +51,13 @@ fn involved(event: &v1::AuditEvent, answers: &Value) -> Vec<Involved> {
         add(&change.id, Some(change.version), label(&change.change));
     }
     for result in &event.results {
-        let ways = [
+        let qualifiers = [
             (result.minimal, " in part"),
             (result.possible, " as a possible match"),
             (result.overridden, ", overridden"),
         ];
-        let ways = String::from_iter(ways.into_iter().filter_map(|(applies, way)| applies.then_some(way)));
-        add(&result.id, Some(result.version), format!("Shown{ways}"));
+        let qualifiers = String::from_iter(qualifiers.into_iter().filter_map(|(applies, qualifier)| applies.then_some(qualifier)));
+        add(&result.id, Some(result.version), format!("Shown{qualifiers}"));
     }
     for denied in &event.denied {
         let why = lower_label(&refusal_name(&denied.code));

@@ -104,8 +104,8 @@ fn subjects(activity: &Activity, facts: &[Fact]) -> Vec<String> {
         Topic::Access | Topic::Sessions => &["user"],
         _ => &NAMING,
     };
-    let name = |own: &[Fact]| {
-        let named = fields.iter().find_map(|field| own.iter().find(|fact| fact.field == *field));
+    let name = |group: &[Fact]| {
+        let named = fields.iter().find_map(|field| group.iter().find(|fact| fact.field == *field));
         named.map(|fact| fact.value.clone())
     };
     let travellers = Vec::from_iter(facts.split(|fact| fact.field == TRAVELLER).skip(1).filter_map(name));

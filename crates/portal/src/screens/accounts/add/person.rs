@@ -22,8 +22,8 @@ struct View {
 fn values(cx: &Cx, seed: &str) -> View {
     let built_in = |job: &BuiltInRole| (job.code(), job.description());
     let jobs: Vec<_> = if cx.portal.screening_agency.is_some() {
-        let own = screening_profile::ROLES.into_iter().map(|role| (role.id, role.description));
-        own.chain([BuiltInRole::Auditor, BuiltInRole::Administrator].iter().map(built_in)).collect()
+        let profile_roles = screening_profile::ROLES.into_iter().map(|role| (role.id, role.description));
+        profile_roles.chain([BuiltInRole::Auditor, BuiltInRole::Administrator].iter().map(built_in)).collect()
     } else {
         BuiltInRole::ALL.iter().map(built_in).collect()
     };

@@ -119,12 +119,12 @@ pub async fn submit(cx: Cx) -> Reply {
     })
 }
 
-/// Names the row instead of a place in the request, such as `accounts[2]`.
+/// Names the row instead of a position in the request, such as `accounts[2]`.
 fn in_row(error: Error, rows: &[u64]) -> Error {
     let view = error.view();
     let located = || {
-        let (place, field) = view.field()?.strip_prefix("accounts[")?.split_once("].")?;
-        let row = rows.get(place.parse::<usize>().ok()?)?;
+        let (index, field) = view.field()?.strip_prefix("accounts[")?.split_once("].")?;
+        let row = rows.get(index.parse::<usize>().ok()?)?;
         Some(format!("row {row}: {field}: {}", view.text))
     };
     located().map_or(error, |reason| Error::invalid("file", reason))

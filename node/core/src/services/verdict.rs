@@ -41,7 +41,7 @@ impl Flags {
     }
 
     pub fn to_terms(&self) -> Vec<Term> {
-        let flags = self.raised.iter().map(|(whom, flag)| (FLAG, format!("{flag} {whom}")));
+        let flags = self.raised.iter().map(|(position, flag)| (FLAG, format!("{flag} {position}")));
         let terms = flags.chain(self.partner_gaps.iter().map(|gap| (PARTNER_GAP, gap.clone())));
         let terms = terms.chain(self.entries.iter().map(|notice| (ENTRY_LINE, notice.to_string())));
         terms.map(|(field, value)| Term { field: field.into(), value }).collect()
@@ -66,15 +66,15 @@ impl Flags {
     /// The verdict for findings together with all gaps, and the flags and entry lines of the subjects that `covers` selects.
     pub fn verdict(&self, findings: &Findings, covers: impl Fn(u16) -> bool) -> message::Verdict {
         let mut findings = findings.clone();
-        let flags = self.raised.iter().filter(|(whom, flag)| flag.is_gap() || covers(*whom));
+        let flags = self.raised.iter().filter(|(position, flag)| flag.is_gap() || covers(*position));
         findings.flags.extend(flags.map(|(_, flag)| *flag));
         let mut verdict = verdict_to(findings.verdict());
         verdict.unchecked.extend_from_slice(&self.partner_gaps);
         let entries = || self.entries.iter().filter(|it| covers(it.traveller));
         for notice in entries() {
             // A notice that the installation lacks data is shown once, not repeated for each traveller.
-            let is_said = |earlier: &Notice| earlier.traveller < notice.traveller && earlier.line == notice.line;
-            if notice.outcome != OutcomeKind::NoData || !entries().any(is_said) {
+            let is_repeat_of = |earlier: &Notice| earlier.traveller < notice.traveller && earlier.line == notice.line;
+            if notice.outcome != OutcomeKind::NoData || !entries().any(is_repeat_of) {
                 verdict.instructions.push(notice.to_string());
             }
         }
@@ -83,15 +83,15 @@ impl Flags {
 
     /// The verdicts for a party and for each traveller, from their local findings.
     pub fn verdicts(&self, local: &PartyFindings) -> (message::Verdict, Vec<message::Verdict>) {
-        let own = |(place, findings)| self.verdict(findings, |whom| whom == place || whom == VEHICLE);
-        (self.verdict(&local.party, |_| true), (1..).zip(&local.travellers).map(own).collect())
+        let of_traveller = |(traveller, findings)| self.verdict(findings, |position| position == traveller || position == VEHICLE);
+        (self.verdict(&local.party, |_| true), (1..).zip(&local.travellers).map(of_traveller).collect())
     }
 }
 
 /// The flag in an audit term, with the traveller's position.
 pub(crate) fn flag_of(term: &Term) -> Option<(u16, Flag)> {
-    let (code, whom) = term.value.split_once(' ').filter(|_| term.field == FLAG)?;
-    Some((whom.parse().ok()?, Flag::from_code(code)?))
+    let (code, position) = term.value.split_once(' ').filter(|_| term.field == FLAG)?;
+    Some((position.parse().ok()?, Flag::from_code(code)?))
 }
 
 /// The entry line in an audit term.

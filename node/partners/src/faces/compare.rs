@@ -53,7 +53,7 @@ impl FaceService {
         admitted: &Admitted,
         request: message::CompareFacesRequest,
     ) -> Reply<message::FaceComparison> {
-        let own = request_id(&request.request_id)?;
+        let call_id = request_id(&request.request_id)?;
         check_encounter(&request.encounter)?;
         if is_system(admitted) {
             return Err(ApiError::NotAPerson);
@@ -65,7 +65,7 @@ impl FaceService {
         self.links.catch_up_interfaces(admitted).await?;
         let partner = choose(self.face_partners()?, &request.partner)?;
         let answer = match &partner {
-            Some(partner) => Box::pin(self.ask_face_partner(admitted, partner, own, &request, sent)).await?,
+            Some(partner) => Box::pin(self.ask_face_partner(admitted, partner, call_id, &request, sent)).await?,
             None => Unavailable::NoPartner.answer(),
         };
         let (partner, mut payload) = (partner.map(|it| it.name).unwrap_or_default(), admitted.payload());
@@ -114,11 +114,11 @@ impl FaceService {
         &self,
         admitted: &Admitted,
         partner: &Declaration,
-        own: RequestId,
+        call_id: RequestId,
         request: &message::CompareFacesRequest,
         sent: Photographs,
     ) -> Result<message::FaceAnswer, ApiError> {
-        let (name, key, caller) = (&partner.name, own.to_string(), &admitted.caller);
+        let (name, key, caller) = (&partner.name, call_id.to_string(), &admitted.caller);
         if self.links.interface_agreement(partner, admitted.at)?.is_none() {
             return Ok(Unavailable::AgreementEnded.answer());
         }
@@ -139,7 +139,7 @@ impl FaceService {
         batch.put(photographs(name), &key, Expect::Absent, sent.encode_to_vec(), due);
         let (mut audited, request_bytes) = (admitted.renewed(admitted.left()?), request.encode_to_vec());
         audited.terms.push(term("sent_to", format!("{name} of {}", partner.partner)));
-        match self.writer.write_entries_audited(&audited, COMPARE.kind, own, &request_bytes, batch).await {
+        match self.writer.write_entries_audited(&audited, COMPARE.kind, call_id, &request_bytes, batch).await {
             Ok(_) => {}
             Err(error) if is_full(&error) => return Ok(Unavailable::Busy.answer()),
             Err(error) => return Err(error),

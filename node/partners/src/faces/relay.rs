@@ -146,7 +146,7 @@ impl FaceService {
     }
 
     /// The stored photograph to compare with. None if it may not be sent to the partner. `partner` sees only what the
-    /// interface's agreement opens.
+    /// interface's agreement gives access to.
     async fn reference_for(&self, partner: &Admitted, task: &Task) -> Result<Option<Reference>, ApiError> {
         let id = id_of("record", &task.record)?;
         self.store.catch_up(Some(id), partner.left()?).await?;
@@ -201,7 +201,7 @@ impl FaceService {
         admitted: &Admitted,
         request: message::AnswerFaceTaskRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, queue) = (request_id(&request.request_id)?, tasks(&request.interface));
+        let (call_id, queue) = (request_id(&request.request_id)?, tasks(&request.interface));
         let link = self.face_link(admitted, &request.interface).await?;
         id_of("task", &request.task)?;
         let answer = request.answer.as_ref().ok_or_else(|| Invalid::new("answer", "is missing".into()))?;
@@ -209,14 +209,14 @@ impl FaceService {
         self.entries.catch_up(queue, admitted.left()?).await?;
         let task = self.entries.get(queue, &request.task).await?;
         let task = task.ok_or_else(|| wrong_state("this comparison has been answered, or has expired"))?;
-        Ok(Released::by_outbox(&self.settle_face_task(&link, own, &task, answer).await?, Vec::new()))
+        Ok(Released::by_outbox(&self.settle_face_task(&link, call_id, &task, answer).await?, Vec::new()))
     }
 
     /// Stores an answer, and deletes the task with its photographs.
     async fn settle_face_task(
         &self,
         link: &Link,
-        own: RequestId,
+        call_id: RequestId,
         task: &Entry,
         answer: &message::FaceAnswer,
     ) -> Result<Changed, ApiError> {
@@ -229,6 +229,6 @@ impl FaceService {
         let mut audited = link.admitted.clone();
         audited.terms.push(term("comparison", key));
         audited.terms.extend(terms_of(answer));
-        self.writer.write_entries_audited(&audited, ANSWER.kind, own, &request_bytes, batch).await
+        self.writer.write_entries_audited(&audited, ANSWER.kind, call_id, &request_bytes, batch).await
     }
 }

@@ -49,7 +49,7 @@ impl FederationService {
         admitted: &Admitted,
         request: message::AskPartnersRequest,
     ) -> Reply<message::ChangeResponse> {
-        let own = request_id(&request.request_id)?;
+        let call_id = request_id(&request.request_id)?;
         // The misuse rules tolerate more lane queries than subject queries, so only lane officers may state the purpose
         // `primary`.
         if admitted.caller.purpose.as_str() == PRIMARY
@@ -66,7 +66,7 @@ impl FederationService {
         let request_bytes = request.encode_to_vec();
         let outgoing =
             OutgoingQuery { query, partners: &partners, purpose_code: &request.purpose_code, reason: &request.reason };
-        Box::pin(self.queue_query(admitted, ASK.kind, own, &request_bytes, outgoing)).await
+        Box::pin(self.queue_query(admitted, ASK.kind, call_id, &request_bytes, outgoing)).await
     }
 
     /// The partners as of every acknowledged change, for a user who is about to send them something.

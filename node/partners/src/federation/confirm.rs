@@ -25,7 +25,7 @@ impl FederationService {
         admitted: &Admitted,
         request: message::ConfirmHitRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, name) = (request_id(&request.request_id)?, &request.partner);
+        let (call_id, name) = (request_id(&request.request_id)?, &request.partner);
         let due = match request.priority.as_str() {
             "urgent" => admitted.at.after(URGENT_MS),
             "routine" => admitted.at.after(ROUTINE_MS),
@@ -68,7 +68,7 @@ impl FederationService {
             Some(expires),
         );
         batch.put(queue(name), &task.id, Expect::Absent, task.encode_to_vec(), Some(expires));
-        match self.writer.write_entries_audited(admitted, CONFIRM.kind, own, &request.encode_to_vec(), batch).await {
+        match self.writer.write_entries_audited(admitted, CONFIRM.kind, call_id, &request.encode_to_vec(), batch).await {
             Err(error) if is_conflict(&error) => Err(wrong_state("confirmation of this hit was already requested")),
             changed => Ok(Released::by_outbox(&Changed { id, version: 1, ..changed? }, Vec::new())),
         }

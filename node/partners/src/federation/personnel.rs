@@ -57,7 +57,7 @@ impl FederationService {
         admitted: &Admitted,
         request: message::AskPersonnelRequest,
     ) -> Reply<message::ChangeResponse> {
-        let own = request_id(&request.request_id)?;
+        let call_id = request_id(&request.request_id)?;
         let mut partners = self.current_partners(admitted).await?;
         partners.retain(|it| it.service == QueryService::Personnel);
         if partners.len() != 1 {
@@ -87,7 +87,7 @@ impl FederationService {
         Box::pin(self.queue_query(
             admitted,
             ASK_PERSONNEL.kind,
-            own,
+            call_id,
             &request_bytes,
             OutgoingQuery::new(query, &partners),
         ))
@@ -99,7 +99,7 @@ impl FederationService {
         admitted: &Admitted,
         request: message::RecordVerificationRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, answers) = (request_id(&request.request_id)?, self.own_answers(admitted, &request.id).await?);
+        let (call_id, answers) = (request_id(&request.request_id)?, self.own_answers(admitted, &request.id).await?);
         let query = &answers.query;
         let system = query.recipients.first().filter(|_| !query.account.is_empty()).ok_or_else(no_query)?;
         let answer = answers.of(system, admitted.at)?;
@@ -117,8 +117,8 @@ impl FederationService {
         // Expect the account's version at the time of the query, so that an answer is filed only once, and only if the
         // account is unchanged.
         let change = Change::Record((account.user, fact, query.account_version));
-        let command = Command::Govern(Govern { change, event: self.writer.change_event(&audited, VERIFY.kind, own)? });
-        let outcome = Box::pin(self.writer.propose(GroupId::Directory, &audited, own, command)).await?;
+        let command = Command::Govern(Govern { change, event: self.writer.change_event(&audited, VERIFY.kind, call_id)? });
+        let outcome = Box::pin(self.writer.propose(GroupId::Directory, &audited, call_id, command)).await?;
         change_answer(outcome, Vec::from_iter(warning))
     }
 }

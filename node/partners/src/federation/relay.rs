@@ -113,7 +113,7 @@ impl FederationService {
         admitted: &Admitted,
         request: message::AnswerPartnerTaskRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, name) = (request_id(&request.request_id)?, &request.interface);
+        let (call_id, name) = (request_id(&request.request_id)?, &request.interface);
         self.links.interface_link(admitted, name).await?;
         let task =
             TaskId::parse(&request.task).ok_or_else(|| Invalid::new("task", "is not the ID of a task".into()))?;
@@ -130,17 +130,17 @@ impl FederationService {
         if let Some(hit) = task.hit {
             let entry = answers.entry(&confirmation_key(name, hit)).ok_or_else(no_query)?;
             let mut confirmation: Confirmation = entry.message()?;
-            let given = answer.confirmation.clone().ok_or_else(|| Invalid::new("confirmation", "is missing".into()))?;
+            let reply = answer.confirmation.clone().ok_or_else(|| Invalid::new("confirmation", "is missing".into()))?;
             // If the confirmation already has an answer, `Expect::Absent` makes this write fail. A retry of the same
             // request still succeeds, because its request id is recognised.
-            let expect = confirmation.answer.replace(given).map_or(Expect::Version(entry.version), |_| Expect::Absent);
+            let expect = confirmation.answer.replace(reply).map_or(Expect::Version(entry.version), |_| Expect::Absent);
             batch.put(folder, &entry.key, expect, confirmation.encode_to_vec(), expires);
         } else {
             batch.put(folder, &answer_key(name), Expect::Absent, answer.encode_to_vec(), expires);
         }
         batch.delete(queue(name), &task.key(), Expect::Any);
         let changed =
-            self.writer.write_entries_audited(admitted, ANSWER.kind, own, &request.encode_to_vec(), batch).await?;
+            self.writer.write_entries_audited(admitted, ANSWER.kind, call_id, &request.encode_to_vec(), batch).await?;
         Ok(Released::by_outbox(&changed, Vec::new()))
     }
 }

@@ -91,7 +91,7 @@ pub fn open<T: Stored>(records: &Records, token: &str) -> Option<T> {
 /// Whether a token names an earlier key than the one that new tokens get.
 pub fn has_old_key(records: &Records, token: &str) -> Result<bool, ApiError> {
     let key = |token: &str| u32::from_str_radix(token.get(..KEY_DIGITS)?, 16).ok();
-    Ok(key(token).zip(key(&records.place_token(&[])?)).is_some_and(|(own, current)| (1..current).contains(&own)))
+    Ok(key(token).zip(key(&records.place_token(&[])?)).is_some_and(|(used, current)| (1..current).contains(&used)))
 }
 
 pub fn unknown(of: &str) -> ApiError {

@@ -39,13 +39,13 @@ pub fn redact(value: &mut Value, number: &str) {
         Value::Object(fields) => fields.values_mut().for_each(|value| redact(value, number)),
         Value::Array(elements) => elements.iter_mut().for_each(|value| redact(value, number)),
         Value::String(text) => {
-            let (places, letters): (Vec<usize>, Vec<u8>) = significant(text).unzip();
+            let (offsets, letters): (Vec<usize>, Vec<u8>) = significant(text).unzip();
             let number = Vec::from_iter(significant(number).map(|(_, letter)| letter));
             let mut end = letters.len();
             while number.len() >= NUMBER_CHARS_MIN
                 && let Some(start) = letters[..end].windows(number.len()).rposition(|window| window == number)
             {
-                text.replace_range(places[start]..=places[start + number.len() - 1], "***");
+                text.replace_range(offsets[start]..=offsets[start + number.len() - 1], "***");
                 end = start;
             }
         }

@@ -84,7 +84,7 @@ impl FeedService {
         let (log, epoch) = (ChangeLog(&self.groups), self.groups.router().epoch());
         let owner = self.handover_owner(&agreement, &request.owner)?;
         let rights = self.rights_under(admitted, &agreement)?;
-        let mut at = match request.cursor.as_str() {
+        let mut progress = match request.cursor.as_str() {
             "" => Progress {
                 epoch,
                 dataset,
@@ -97,7 +97,7 @@ impl FeedService {
             },
             token => {
                 match open::<Progress>(&self.records, token).filter(|it| it.dataset == dataset && it.owner == owner) {
-                    Some(at) if (at.epoch, &at.rights) == (epoch, &rights) => at,
+                    Some(progress) if (progress.epoch, &progress.rights) == (epoch, &rights) => progress,
                     Some(_) => {
                         let reason = "is from before a restore or a change of rights; start the handover again";
                         return Err(Invalid::new("cursor", reason.into()).into());
@@ -110,14 +110,14 @@ impl FeedService {
         let (mut page, mut body) =
             (self.begin_page(admitted, &agreement, request.page_size)?, v1::HandoverPage::default());
         let is_complete = 'page: loop {
-            let existing = log.existing(dataset, at.after, CHUNK).await?;
+            let existing = log.existing(dataset, progress.after, CHUNK).await?;
             for record in &existing.rows {
                 if page.is_full()
-                    || !Box::pin(self.hand_over_record(admitted, record, &mut at, &mut page, &mut body.lines)).await?
+                    || !Box::pin(self.hand_over_record(admitted, record, &mut progress, &mut page, &mut body.lines)).await?
                 {
                     break 'page false;
                 }
-                at.after = Some(record.header.id);
+                progress.after = Some(record.header.id);
                 page.examine().await;
             }
             if !existing.cut {
@@ -127,10 +127,10 @@ impl FeedService {
         drop(turn);
         let mut admitted = admitted.clone();
         if is_complete {
-            let summary = body.summary.insert(at.summary());
+            let summary = body.summary.insert(progress.summary());
             admitted.terms.push(Term { field: "digest".into(), value: summary.digest.clone() });
         } else {
-            body.cursor = seal(&self.records, &at)?;
+            body.cursor = seal(&self.records, &progress)?;
         }
         self.release_outbound(&admitted, EventKind::Handover, page, body).await
     }
@@ -140,26 +140,26 @@ impl FeedService {
         &self,
         admitted: &Admitted,
         newest: &StoredRecord,
-        at: &mut Progress,
+        progress: &mut Progress,
         page: &mut Page,
         lines: &mut Vec<String>,
     ) -> Result<bool, ApiError> {
-        let (header, totals) = (&newest.header, &mut at.totals);
-        if header.owner != at.owner || header.created.at > at.as_of {
+        let (header, totals) = (&newest.header, &mut progress.totals);
+        if header.owner != progress.owner || header.created.at > progress.as_of {
             return Ok(true);
         }
-        if let Some(reason) = self.exclusion_reason(&at.rights, newest).await? {
+        if let Some(reason) = self.exclusion_reason(&progress.rights, newest).await? {
             *totals.left_out.entry(reason.into()).or_default() += 1;
             return Ok(true);
         }
-        let first = at.sent.filter(|(id, _)| *id == header.id).map_or(1, |(_, version)| version + 1);
+        let first = progress.sent.filter(|(id, _)| *id == header.id).map_or(1, |(_, version)| version + 1);
         for version in first..=header.version {
             if page.is_full() {
                 return Ok(false);
             }
             // A record that was purged and listed again lacks its first versions.
             let Some(record) = self.store.version(header.dataset, header.id, version).await? else { continue };
-            if record.header.updated.at > at.as_of || !at.rights.cover(&record.header) {
+            if record.header.updated.at > progress.as_of || !progress.rights.cover(&record.header) {
                 continue;
             }
             // Skip a version of a manifest entry that changed only its screening result, because it would reveal a hit
@@ -173,7 +173,7 @@ impl FeedService {
                 continue;
             }
             let line = self.handover_line(admitted, &record).await?;
-            if at.sent.replace((header.id, version)).is_none_or(|(id, _)| id != header.id) {
+            if progress.sent.replace((header.id, version)).is_none_or(|(id, _)| id != header.id) {
                 *totals.records.entry(header.kind.to_string()).or_default() += 1;
             }
             totals.versions += 1;
@@ -191,7 +191,7 @@ impl FeedService {
         let id = if named.is_empty() { agreement.agency.clone() } else { AgencyId::new(named)? };
         let directory = self.groups.get(GroupId::Directory)?;
         let agencies = directory.read(|state| Ok(state.agency(&id)?.zip(state.agency(&agreement.agency)?)))?;
-        if agencies.is_some_and(|(owner, taker)| owner.id == taker.id || (owner.operator && !taker.external)) {
+        if agencies.is_some_and(|(owner, recipient)| owner.id == recipient.id || (owner.operator && !recipient.external)) {
             return Ok(id);
         }
         let reason = "must be your agency, or the operating agency if yours is inside the department";

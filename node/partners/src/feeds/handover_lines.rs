@@ -59,14 +59,14 @@ impl FeedService {
     /// One version as a line of JSON.
     pub(super) async fn handover_line(&self, admitted: &Admitted, record: &StoredRecord) -> Result<String, ApiError> {
         let (header, (data, attached_to)) = (&record.header, self.handover_data(admitted, record).await?);
-        let (source, place) = (header.source.as_ref(), header.life.primary.as_ref());
+        let (source, primary) = (header.source.as_ref(), header.life.primary.as_ref());
         let line = serde_json::json!({
             "id": header.id, "version": header.version, "kind": header.kind, "state": header.state,
             "owner": header.owner, "level": header.level, "labels": header.labels, "came": header.life.came,
             "source": source.map(|it| &it.list), "source_ref": source.map(|it| &it.reference),
             "created_at": header.created.at.rfc3339(), "created_by": header.created.by,
             "updated_at": header.updated.at.rfc3339(), "updated_by": header.updated.by,
-            "stage": place.map(|it| it.stage), "until": place.and_then(|it| it.until).map(|it| it.rfc3339()),
+            "stage": primary.map(|it| it.stage), "until": primary.and_then(|it| it.until).map(|it| it.rfc3339()),
             "attached_to": attached_to, "data": data,
         });
         Ok(line.to_string())

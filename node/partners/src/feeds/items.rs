@@ -74,27 +74,27 @@ impl<'a> Items<'a> {
     pub async fn revision(&self, scope: &Scope, record: Option<&StoredRecord>) -> Result<Option<Revision>, ApiError> {
         let Some(record) = record.filter(|it| it.header.state == RecordState::Active) else { return Ok(None) };
         let header = &record.header;
-        let Some(own) = scope.class_of(header).map(|class| Revision::of(class, header)) else { return Ok(None) };
-        Ok(match own.class.1 {
-            ItemKind::Lookout => header.life.presence(own.at).on_primary.then_some(own),
-            ItemKind::Subject | ItemKind::TravelDocument | ItemKind::Crossing => Some(own),
+        let Some(base) = scope.class_of(header).map(|class| Revision::of(class, header)) else { return Ok(None) };
+        Ok(match base.class.1 {
+            ItemKind::Lookout => header.life.presence(base.at).on_primary.then_some(base),
+            ItemKind::Subject | ItemKind::TravelDocument | ItemKind::Crossing => Some(base),
             kind @ (ItemKind::Secondary | ItemKind::Moir | ItemKind::Cmir | ItemKind::I94) => {
                 let case: Case = self.service.records.open_as(record)?;
                 match (kind, case.state) {
-                    (ItemKind::Secondary, CaseState::Closed) => Some(own.after_step(&case, StepKind::SignOff)),
+                    (ItemKind::Secondary, CaseState::Closed) => Some(base.after_step(&case, StepKind::SignOff)),
                     (ItemKind::Moir, CaseState::Nominated | CaseState::Sent) => {
-                        Some(own.after_step(&case, StepKind::Nominate))
+                        Some(base.after_step(&case, StepKind::Nominate))
                     }
                     (ItemKind::Secondary | ItemKind::Moir, _) | (_, CaseState::Void) => None,
-                    _ => Some(own),
+                    _ => Some(base),
                 }
             }
             ItemKind::Manifest => {
                 match Box::pin(self.service.manifest_service.manifest_for_partner(self.link, record)).await? {
                     Some((_, version)) if version != header.version => {
-                        Some(self.version(header, version).await?.map_or(own, |it| Revision::of(own.class, &it.header)))
+                        Some(self.version(header, version).await?.map_or(base, |it| Revision::of(base.class, &it.header)))
                     }
-                    manifest => manifest.map(|_| own),
+                    manifest => manifest.map(|_| base),
                 }
             }
         })

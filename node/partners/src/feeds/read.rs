@@ -34,42 +34,42 @@ impl FeedService {
             (Items::new(self, &link, request.page_size)?, cursor::has_old_key(records, &token)?);
         let saved = open::<FeedCursor>(records, &token);
         let is_lost = saved.is_none() && has_old_key;
-        let mut at = match &saved {
+        let mut position = match &saved {
             Some(saved) if saved.scope.interface == request.interface => saved.clone(),
             None if token.is_empty() || is_lost => FeedCursor::new(log.head().await?, items.scope.clone(), admitted.at),
             _ => return Err(unknown("interface")),
         };
-        let mut changes = log.after(at.changes.clone()).await?;
+        let mut changes = log.after(position.changes.clone()).await?;
         let resend = match changes.gap.or(is_lost.then_some(Gap::Expired)) {
             Some(Gap::Restored) => "restored",
             Some(Gap::Expired) => "cursor-expired",
-            None if at.scope != items.scope => "scope-changed",
+            None if position.scope != items.scope => "scope-changed",
             None => "",
         };
         // The page that starts a feed or a resend is empty, so that its cursor can be saved before anything is
         // delivered.
         if !resend.is_empty() {
-            at.resend(items.scope.clone(), self.last_narrowed(&link)?, log.time()?.max(admitted.at));
-        } else if saved.is_some() && (at.backfill.is_some() || changes.oldest().is_some()) {
+            position.resend(items.scope.clone(), self.last_narrowed(&link)?, log.time()?.max(admitted.at));
+        } else if saved.is_some() && (position.backfill.is_some() || changes.oldest().is_some()) {
             let _turn = self.admission.turn(admitted).await;
-            (items.former, items.floor) = (at.former.clone(), at.floor);
-            Box::pin(fill(&mut items, &log, &mut changes, &mut at)).await?;
+            (items.former, items.floor) = (position.former.clone(), position.floor);
+            Box::pin(fill(&mut items, &log, &mut changes, &mut position)).await?;
         }
-        let oldest = changes.oldest().into_iter().chain(at.backfill.map(|_| at.begun)).min();
+        let oldest = changes.oldest().into_iter().chain(position.backfill.map(|_| position.begun)).min();
         // Forget the former scopes only one page after the backfill has ended, so that a purge during its last page is
         // still reported.
         if oldest.is_none() && saved.as_ref().is_some_and(|saved| saved.backfill.is_none()) {
-            at.former.clear();
+            position.former.clear();
         }
         let Items { page, items, .. } = items;
         let is_idle = items.is_empty() && oldest.is_none() && page.examined < SKIPPED_MAX;
-        let keeps_cursor = is_idle && !has_old_key && saved.as_ref() == Some(&at);
-        at.changes = changes.cursor;
+        let keeps_cursor = is_idle && !has_old_key && saved.as_ref() == Some(&position);
+        position.changes = changes.cursor;
         let body = v1::FeedPage {
-            cursor: if keeps_cursor { token } else { seal(records, &at)? },
+            cursor: if keeps_cursor { token } else { seal(records, &position)? },
             more: oldest.is_some(),
             lag_ms: oldest.map_or(0, |oldest| admitted.at.since(oldest)),
-            backfilling: at.backfill.is_some(),
+            backfilling: position.backfill.is_some(),
             resend: resend.into(),
             ..Default::default()
         };
@@ -85,7 +85,7 @@ async fn fill(
     items: &mut Items<'_>,
     log: &ChangeLog<'_>,
     changes: &mut Changes,
-    at: &mut FeedCursor,
+    position: &mut FeedCursor,
 ) -> Result<(), ApiError> {
     while !items.page.is_full() {
         let Some(change) = changes.pop().await? else { break };
@@ -95,7 +95,7 @@ async fn fill(
         }
         items.add_change(&change, changes).await?;
     }
-    while let Some((dataset, after)) = at.backfill.filter(|_| !items.page.is_full()) {
+    while let Some((dataset, after)) = position.backfill.filter(|_| !items.page.is_full()) {
         let existing = log.existing(dataset, after, CHUNK).await?;
         for record in &existing.rows {
             if items.page.is_full() {
@@ -103,10 +103,10 @@ async fn fill(
             }
             items.page.examine().await;
             items.add_existing(record).await?;
-            at.backfill = Some((dataset, Some(record.header.id)));
+            position.backfill = Some((dataset, Some(record.header.id)));
         }
         if !existing.cut {
-            at.backfill_after(Some(dataset));
+            position.backfill_after(Some(dataset));
         }
     }
     Ok(())

@@ -43,7 +43,7 @@ impl FeedService {
         let is_sar = items.revision(&items.scope, record.as_ref()).await?.is_some_and(|it| it.class.0 == DataType::Sar);
         let record = record.filter(|_| is_sar).ok_or(ApiError::NoRecord)?;
         let (case, header) = (self.records.open_as::<Case>(&record)?, record.header);
-        let (version, own) = (header.version, self.gate.request_id());
+        let (version, call_id) = (header.version, self.gate.request_id());
         let receipt = format!("{}: {}", request.interface, request.receipt);
         let delivered = format!("Also delivered through {receipt}");
         let is_known = case.log.iter().any(|entry| {
@@ -59,9 +59,9 @@ impl FeedService {
         // Only its owner changes a record, so the node writes on the owner's behalf. The event names the real caller.
         let caller = Some(Caller { agency: header.owner.clone(), ..admitted.caller.clone() });
         let draft = self.case_writer.case_draft(admitted, Heading::after(header), &case).await?;
-        let (content, event) = (draft.content, self.writer.change_event(admitted, EventKind::CaseWrite, own)?);
+        let (content, event) = (draft.content, self.writer.change_event(admitted, EventKind::CaseWrite, call_id)?);
         let command = Command::WriteRecords(WriteRecords { records: vec![(draft, Some(version))], content, event });
-        let envelope = Envelope { request: own, caller, ..of_the_cluster(command) };
+        let envelope = Envelope { request: call_id, caller, ..of_the_cluster(command) };
         let group = self.shards.writable(admitted, &[id.slot()]).await?.holder(id.slot())?.id();
         match self.groups.get(group)?.propose(&envelope, admitted.left()?).await? {
             Outcome::Changed(changed) => {

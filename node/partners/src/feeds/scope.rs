@@ -146,7 +146,7 @@ impl Scope {
         self.carries.iter().any(|(_, carried)| Some(*carried) == kind)
     }
 
-    /// The type and kind under which it covers a record.
+    /// The data type and item kind under which this scope covers a record; None if it does not.
     pub fn class_of(&self, header: &RecordHeader) -> Option<(DataType, ItemKind)> {
         let list = header.source.as_ref().map(|source| &source.list);
         let class = self.class(header.kind, list, (&header.owner, &header.created.by), header.created.at)?;
@@ -168,6 +168,7 @@ impl Scope {
         creator: (&AgencyId, &UserId),
         created: UnixMillis,
     ) -> Option<(DataType, ItemKind)> {
+        // A partner is not sent back the records that it supplied.
         let is_echo = creator == (&self.rights.agency, &self.rights.system)
             || list.and_then(interface_of) == Some(self.interface.as_str());
         let kind = ItemKind::of(kind).filter(|_| !is_echo && self.until.is_none_or(|until| created <= until))?;

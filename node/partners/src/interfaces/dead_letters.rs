@@ -105,11 +105,11 @@ impl InterfaceService {
         request: v1::ListDeadLettersRequest,
     ) -> Reply<v1::DeadLettersResponse> {
         self.managed_interface(admitted, &request.interface).await?;
-        let (of, after) =
+        let (queue, after) =
             (Letters::of(&request.interface), Some(request.page_token.as_str()).filter(|it| !it.is_empty()));
         after.map_or(Ok(()), |token| check_code("page_token", token))?;
-        let page = self.entries.list(of.heads, Span { after, ..Span::new("", page_size(request.page_size)?) }).await?;
-        let marks = self.entries.all(of.replays, "").await?;
+        let page = self.entries.list(queue.heads, Span { after, ..Span::new("", page_size(request.page_size)?) }).await?;
+        let marks = self.entries.all(queue.replays, "").await?;
         let marked: BTreeSet<String> = marks.into_iter().map(|mark| mark.key).collect();
         let letters = page
             .rows
@@ -121,9 +121,9 @@ impl InterfaceService {
         self.release_interface(admitted, EventKind::InterfaceView, body, Vec::new()).await
     }
 
-    pub(super) async fn letter_head(&self, of: Letters, id: &str) -> Result<Entry> {
+    pub(super) async fn letter_head(&self, letters: Letters, id: &str) -> Result<Entry> {
         check_code("id", id)?;
-        self.entries.get(of.heads, id).await?.ok_or_else(|| unknown("dead letter", id))
+        self.entries.get(letters.heads, id).await?.ok_or_else(|| unknown("dead letter", id))
     }
 
     fn letter_summary(head: &Entry, replay: bool) -> Result<v1::DeadLetter> {
@@ -140,11 +140,11 @@ impl InterfaceService {
         })
     }
 
-    pub(super) async fn whole_letter(&self, of: Letters, head: &Entry) -> Result<v1::DeadLetter> {
+    pub(super) async fn whole_letter(&self, letters: Letters, head: &Entry) -> Result<v1::DeadLetter> {
         let body =
-            self.entries.get(of.bodies, &head.key).await?.map(|it| it.message::<v1::DeadLetter>()).transpose()?;
+            self.entries.get(letters.bodies, &head.key).await?.map(|it| it.message::<v1::DeadLetter>()).transpose()?;
         let v1::DeadLetter { items, payload, .. } = body.unwrap_or_default();
-        let replay = self.entries.get(of.replays, &head.key).await?.is_some();
+        let replay = self.entries.get(letters.replays, &head.key).await?.is_some();
         Ok(v1::DeadLetter { items, payload, ..Self::letter_summary(head, replay)? })
     }
 }

@@ -76,16 +76,16 @@ impl InterfaceService {
             if !is_own && (request.release || lease.is_held(now)) {
                 return Ok(None);
             }
-            let kept =
+            let current_epoch =
                 self.entries.get(state, EPOCH).await?.filter(|_| is_own && !request.release).map(|it| it.version);
             lease.renew(request, now);
             let mut batch = Batch::default();
             batch.put_json(state, LEASE, unchanged, &lease, None)?;
-            if kept.is_none() {
+            if current_epoch.is_none() {
                 batch.put(state, EPOCH, Expect::Any, Vec::new(), None);
             }
             match self.writer.write_entries(admitted, batch).await {
-                Ok(version) => return Ok((!request.release).then_some(kept.unwrap_or(version))),
+                Ok(version) => return Ok((!request.release).then_some(current_epoch.unwrap_or(version))),
                 Err(error) if is_conflict(&error) => {}
                 Err(error) => return Err(error),
             }

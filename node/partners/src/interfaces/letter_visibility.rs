@@ -17,9 +17,9 @@ use crate::interfaces::dead_letters::{Head, Letters};
 use crate::interfaces::{InterfaceService, Reply, term};
 
 /// A stand-in for any record of a partner in a dataset, against which the access policies are evaluated.
-pub(super) fn partner_record(admitted: &Admitted, of: &Declaration, dataset: Dataset, level: AccessLevel) -> Object {
-    let creator = of.system.clone().unwrap_or_else(|| admitted.caller.user.clone());
-    let labels = Labels::new(dataset, &of.partner, level, &[], &creator);
+pub(super) fn partner_record(admitted: &Admitted, interface: &Declaration, dataset: Dataset, level: AccessLevel) -> Object {
+    let creator = interface.system.clone().unwrap_or_else(|| admitted.caller.user.clone());
+    let labels = Labels::new(dataset, &interface.partner, level, &[], &creator);
     Object { labels, level, creator, enhanced_document: false, owner_approves: false }
 }
 
@@ -48,16 +48,16 @@ impl InterfaceService {
         self.release_interface(admitted, EventKind::DeadLetter, body, shown).await
     }
 
-    fn sees_data_types(&self, admitted: &Admitted, of: &Declaration, types: &[DataType]) -> bool {
+    fn sees_data_types(&self, admitted: &Admitted, interface: &Declaration, types: &[DataType]) -> bool {
         let sees = |kind: &ItemKind| {
             let (function, level) = match kind {
-                ItemKind::Manifest => (Function::ManifestView, of.level),
+                ItemKind::Manifest => (Function::ManifestView, interface.level),
                 // Only the owning agency sees more of an inspection than its result.
                 ItemKind::Secondary => (Function::SecondaryInspect, AccessLevel::Three),
-                _ => (Function::RecordView, of.level),
+                _ => (Function::RecordView, interface.level),
             };
             let viewer = self.gate.with_function(admitted, function);
-            viewer.is_some_and(|it| self.gate.would_open(&it, partner_record(admitted, of, kind.dataset(), level)))
+            viewer.is_some_and(|it| self.gate.would_open(&it, partner_record(admitted, interface, kind.dataset(), level)))
         };
         let carried = |kind: &&ItemKind| types.iter().any(|it| it.kinds().contains(kind));
         !types.is_empty() && ItemKind::ALL.iter().filter(carried).all(sees)

@@ -69,14 +69,14 @@ impl InterfaceService {
         self.release_interface(admitted, EventKind::DeadLetter, body, vec![term("count", heads.len())]).await
     }
 
-    async fn chosen_letters(&self, of: Letters, request: &v1::ResolveDeadLettersRequest) -> Result<Vec<Entry>> {
+    async fn chosen_letters(&self, letters: Letters, request: &v1::ResolveDeadLettersRequest) -> Result<Vec<Entry>> {
         bounded("ids", request.ids.len(), DEAD_LETTERS_MAX)?;
         match (request.all, request.ids.is_empty()) {
-            (true, true) => self.entries.all(of.heads, "").await,
+            (true, true) => self.entries.all(letters.heads, "").await,
             (false, false) => {
                 let mut heads = Vec::new();
                 for id in BTreeSet::from_iter(&request.ids) {
-                    heads.push(self.letter_head(of, id).await?);
+                    heads.push(self.letter_head(letters, id).await?);
                 }
                 Ok(heads)
             }

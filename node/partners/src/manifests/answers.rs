@@ -83,8 +83,8 @@ pub(super) fn unsolicited(id: &str, entry: &Passenger, result: &v1::BoardingResu
         crosses_border: true,
         overflight: false,
     };
-    let interchange = |(place, address): (usize, &ReturnAddress)| {
-        let name = if place == 0 { id.to_string() } else { format!("{id} {place}") };
+    let interchange = |(index, address): (usize, &ReturnAddress)| {
+        let name = if index == 0 { id.to_string() } else { format!("{id} {index}") };
         let update = Response {
             kind: ResponseKind::Unsolicited,
             transaction: result.passenger.to_uppercase(),

@@ -19,8 +19,8 @@ fn given(text: &str) -> Option<&str> {
     Some(text).filter(|it| !it.is_empty())
 }
 
-/// The input of the entry rules for a manifest entry and its traveller's stated documents. `is_told` is false; a caller
-/// that shows the advice to an officer must set it.
+/// The input of the entry rules for a manifest entry and its traveller's stated documents. It leaves `is_told` false;
+/// a caller that shows the advice to an officer must set that field.
 pub(super) fn arrival_of<'a>(
     entry: &Passenger,
     traveller: &'a model::screening::manifest::Traveller,
@@ -31,9 +31,9 @@ pub(super) fn arrival_of<'a>(
         let (kind, country) = (given(kind).map(String::from), given(country).map(String::from));
         let expires = given(expires).and_then(|it| it.parse().ok());
         let shown = ShownDocument { number: number.clone(), kind, country, expires, ..ShownDocument::default() };
-        let own =
+        let matching =
             standings.iter().find(|(it, _)| *it == number.as_str() || normalise_number(it) == normalise_number(number));
-        document_of(&shown, own.map(|(_, standing)| standing))
+        document_of(&shown, matching.map(|(_, standing)| standing))
     };
     let journey = &entry.journey;
     Arrival {
@@ -58,13 +58,13 @@ impl ManifestScreening {
         let Lookups { documents, holders, .. } =
             self.lookups_for(&traveller, officer.at, &self.boarding_rules()?, visibility);
         let numbers = Vec::from_iter(documents.iter().map(|it| it.number.as_str()));
-        let issued = self.documents.issuer_records_with(&numbers, &holders).await?;
+        let issuer_records = self.documents.issuer_records_with(&numbers, &holders).await?;
         let mut standings = Standings::new();
         for shown in &documents {
-            let standing = self.documents.document_standing_among(visibility, false, shown, officer.at, &issued);
+            let standing = self.documents.document_standing_among(visibility, false, shown, officer.at, &issuer_records);
             standings.extend(standing.ok().map(|standing| (shown.number.as_str(), standing)));
         }
-        let papers = self.documents.papers_of(visibility, &holders, &issued);
+        let papers = self.documents.papers_of(visibility, &holders, &issuer_records);
         self.adviser.advise(officer, Arrival { is_told: true, ..arrival_of(entry, &traveller, &papers, &standings) })
     }
 }

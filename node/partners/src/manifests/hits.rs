@@ -45,7 +45,7 @@ const ENTRY: &str = "entry";
 pub(crate) struct PassengerPage<'a> {
     service: &'a ManifestService,
     admitted: &'a Admitted,
-    /// The caller with the visibility of a lane, if the caller may see hits.
+    /// The caller with the visibility of an officer at primary inspection, if the caller may see hits.
     pub officer: Option<Admitted>,
     pub passengers: Page<v1::PassengerRecord>,
     /// The entries and the lookouts that they name.
@@ -74,7 +74,8 @@ impl<'a> PassengerPage<'a> {
         self.passengers.is_full() || self.shown.len() >= PAGE_MAX
     }
 
-    /// A lookout of a missing group comes from the watch set, unless that is too stale to decide who may see it.
+    /// Reads a lookout whose records group is unreachable from this node's watch set. None if that copy is too stale to
+    /// decide who may see the lookout.
     fn watched_lookout(&self, id: RecordId) -> Result<Option<StoredRecord>> {
         let routing = self.service.shards.routing()?;
         match routing.holder(id.slot()).and_then(|share| self.service.shards.copy_age(self.admitted, share.group())) {

@@ -17,10 +17,10 @@ impl ManifestScreening {
         separately: bool,
     ) -> Result<Vec<Screened>> {
         let mut all = self.screen_entries(admitted, entries, until, separately).await?;
-        let (mut places, mut others) = (Vec::new(), Vec::new());
-        for (place, entry) in entries.iter().enumerate().take(all.len()) {
+        let (mut indexes, mut others) = (Vec::new(), Vec::new());
+        for (index, entry) in entries.iter().enumerate().take(all.len()) {
             for identity in entry.other_identities() {
-                places.push(place);
+                indexes.push(index);
                 others.push(entry.with_identity(identity));
             }
         }
@@ -29,18 +29,18 @@ impl ManifestScreening {
             screened.extend(self.screen_entries(admitted, &others[screened.len()..], until, separately).await?);
         }
         let mut screenings = vec![Vec::<Screening>::new(); all.len()];
-        for (place, other) in places.into_iter().zip(screened) {
-            all[place].is_searched &= other.is_searched;
-            let hits = &mut all[place].hits;
+        for (index, other) in indexes.into_iter().zip(screened) {
+            all[index].is_searched &= other.is_searched;
+            let hits = &mut all[index].hits;
             for hit in other.hits {
                 if hits.iter().all(|known| known.id != hit.id) {
                     hits.push(hit);
                 }
             }
-            screenings[place].push(other.screening);
+            screenings[index].push(other.screening);
         }
-        for ((entry, own), others) in entries.iter().zip(&mut all).zip(screenings) {
-            entry.combine_screenings(&mut own.screening, others);
+        for ((entry, main), others) in entries.iter().zip(&mut all).zip(screenings) {
+            entry.combine_screenings(&mut main.screening, others);
         }
         Ok(all)
     }

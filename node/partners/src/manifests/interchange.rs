@@ -52,11 +52,11 @@ impl ManifestService {
             Err(error) => (Input::default(), vec![error]),
         };
         let mut response = v1::SubmitManifestResponse::default();
-        for (place, received) in input.messages.iter().enumerate() {
+        for (index, received) in input.messages.iter().enumerate() {
             response.warnings.extend(received.manifest.warnings.iter().map(ToString::to_string));
             match self.take_received(admitted, origin, received, &mut response).await {
                 Ok(()) => {}
-                Err(ApiError::Invalid(error)) => errors.push(format!("readable message {}: {error}", place + 1)),
+                Err(ApiError::Invalid(error)) => errors.push(format!("readable message {}: {error}", index + 1)),
                 Err(error) => return Err(error),
             }
         }

@@ -90,8 +90,8 @@ impl Consultations {
     fn declared_coverage(&self) -> Result<message::PartnerCoverage, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let position = directory.machine().progress_now().applied;
-        let mut kept = self.federation.declared.lock().unwrap_or_else(PoisonError::into_inner);
-        if kept.0 != position {
+        let mut cached = self.federation.declared.lock().unwrap_or_else(PoisonError::into_inner);
+        if cached.0 != position {
             let mut coverage = message::PartnerCoverage::default();
             for Partner { declaration, service, .. } in self.query_partners()? {
                 match service {
@@ -100,8 +100,8 @@ impl Consultations {
                     _ => coverage.names.push(declaration.name),
                 }
             }
-            *kept = (position, coverage);
+            *cached = (position, coverage);
         }
-        Ok(kept.1.clone())
+        Ok(cached.1.clone())
     }
 }

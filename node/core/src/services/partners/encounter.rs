@@ -34,12 +34,12 @@ impl PartnerFindings {
         }
     }
 
-    /// Adds the result of one query. `places` maps a traveller's position in that query to their positions in these
+    /// Adds the result of one query. `positions_of` maps a traveller's position in that query to their positions in these
     /// findings.
-    fn add(&mut self, result: message::FederatedResult, places: impl Fn(u32) -> Vec<u32>) {
+    fn add(&mut self, result: message::FederatedResult, positions_of: impl Fn(u32) -> Vec<u32>) {
         for message::PartnerResult { partner, status, hits, .. } in result.partners {
             for hit in hits {
-                let each = places(hit.traveller).into_iter();
+                let each = positions_of(hit.traveller).into_iter();
                 self.hits.extend(
                     each.map(|traveller| (partner.clone(), message::PartnerMatch { traveller, ..hit.clone() })),
                 );
@@ -108,32 +108,32 @@ impl Consultations {
     ) -> Result<(), ApiError> {
         let at_the_lane = Consultation::of_encounter(encounter, "", request.clone());
         self.entries.catch_up(folder(at_the_lane.id), callers.admitted.left()?).await?;
-        let (own, mut rest) = (self.subject_digests(callers.admitted, &request), request);
-        let mut open = Vec::from_iter(own.iter().map(|it| it.traveller));
+        let (party, mut rest) = (self.subject_digests(callers.admitted, &request), request);
+        let mut unsent = Vec::from_iter(party.iter().map(|it| it.traveller));
         if let Some(answers) = self.find_answers(at_the_lane.id).await? {
             let sent = answers.query.digests;
             let is_new = |it: &&SubjectDigest| sent.iter().all(|other| other.digest != it.digest);
-            open = own.iter().filter(is_new).map(|it| it.traveller).collect();
-            let places = |place: u32| {
-                sent.iter().find(|it| it.traveller == place).map(|it| it.places(&sent, &own)).unwrap_or_default()
+            unsent = party.iter().filter(is_new).map(|it| it.traveller).collect();
+            let positions_of = |position: u32| {
+                sent.iter().find(|it| it.traveller == position).map(|it| it.places(&sent, &party)).unwrap_or_default()
             };
-            self.add_answers(callers, at_the_lane, until, found, places).await?;
+            self.add_answers(callers, at_the_lane, until, found, positions_of).await?;
         }
-        if open.is_empty() {
+        if unsent.is_empty() {
             return Ok(());
         }
-        let travellers = Vec::from_iter(open.iter().copied().filter(|place| *place > 0));
+        let travellers = Vec::from_iter(unsent.iter().copied().filter(|position| *position > 0));
         rest.travellers =
-            travellers.iter().filter_map(|place| rest.travellers.get(*place as usize - 1).cloned()).collect();
-        if !open.contains(&0) {
+            travellers.iter().filter_map(|position| rest.travellers.get(*position as usize - 1).cloned()).collect();
+        if !unsent.contains(&0) {
             rest.plate.clear();
         }
-        let part = String::from_iter(own.iter().filter(|it| open.contains(&it.traveller)).map(|it| it.digest.as_str()));
-        let places = |place: u32| match place.checked_sub(1) {
+        let part = String::from_iter(party.iter().filter(|it| unsent.contains(&it.traveller)).map(|it| it.digest.as_str()));
+        let positions_of = |position: u32| match position.checked_sub(1) {
             Some(at) => Vec::from_iter(travellers.get(at as usize).copied()),
             None => vec![0],
         };
-        self.add_answers(callers, Consultation::of_encounter(encounter, &part, rest), until, found, places).await
+        self.add_answers(callers, Consultation::of_encounter(encounter, &part, rest), until, found, positions_of).await
     }
 
     async fn add_answers(
@@ -142,7 +142,7 @@ impl Consultations {
         wanted: Consultation,
         until: Instant,
         found: &mut PartnerFindings,
-        places: impl Fn(u32) -> Vec<u32>,
+        positions_of: impl Fn(u32) -> Vec<u32>,
     ) -> Result<(), ApiError> {
         let wanted = Consultation { retry_ms: Some(RETRY_MS), ..wanted };
         if let Some(requester) = requester
@@ -155,7 +155,7 @@ impl Consultations {
         for name in self.partner_names().iter().filter(|name| result.partners.iter().all(|it| it.partner != **name)) {
             found.add_gap(name, PartnerStatus::NotAsked);
         }
-        found.add(result, places);
+        found.add(result, positions_of);
         Ok(())
     }
 }

@@ -124,10 +124,10 @@ impl Consultations {
         flags: &Flags,
     ) {
         let Some(coverage) = as_of.partners.as_mut().filter(|_| flags.has(Flag::PartnerPending)) else { return };
-        let mut own = flags.clone();
-        own.raised.retain(|(_, flag)| !flag.is_from_partner());
-        own.partner_gaps.clear();
-        let (party, travellers) = own.verdicts(local);
+        let mut local_flags = flags.clone();
+        local_flags.raised.retain(|(_, flag)| !flag.is_from_partner());
+        local_flags.partner_gaps.clear();
+        let (party, travellers) = local_flags.verdicts(local);
         let ticket = Ticket {
             kind: TICKET.into(),
             user: admitted.caller.user.to_string(),

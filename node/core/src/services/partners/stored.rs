@@ -63,18 +63,18 @@ pub struct SubjectDigest {
 }
 
 impl SubjectDigest {
-    /// Finds this subject, which was sent to partners as one of `sent`, in the current party `own`, and returns its
+    /// Finds this subject, which was sent to partners as one of `sent`, in the current party `current`, and returns its
     /// positions there. Without an exact match, these are the subjects that were not sent and share its name or
     /// document. Failing that, it is the unsent subject at the same position, if the party has the same size.
-    pub fn places(&self, sent: &[Self], own: &[Self]) -> Vec<u32> {
+    pub fn places(&self, sent: &[Self], current: &[Self]) -> Vec<u32> {
         let is_new = |it: &Self| sent.iter().all(|other| other.digest != it.digest);
         let tests: [&dyn Fn(&Self) -> bool; 3] = [
             &|it| it.digest == self.digest,
             &|it| is_new(it) && it.parts.iter().any(|part| self.parts.contains(part)),
-            &|it| is_new(it) && it.traveller == self.traveller && sent.len() == own.len(),
+            &|it| is_new(it) && it.traveller == self.traveller && sent.len() == current.len(),
         ];
-        let places = tests.map(|is_meant| Vec::from_iter(own.iter().filter(|it| is_meant(it)).map(|it| it.traveller)));
-        places.into_iter().find(|places| !places.is_empty()).unwrap_or_default()
+        let matches = tests.map(|is_meant| Vec::from_iter(current.iter().filter(|it| is_meant(it)).map(|it| it.traveller)));
+        matches.into_iter().find(|positions| !positions.is_empty()).unwrap_or_default()
     }
 }
 
@@ -149,7 +149,7 @@ mod tests {
     #[test]
     fn a_hit_follows_its_traveller_through_a_correction_and_never_moves_to_a_companion() {
         let sent = party(&[("Ivo", "1970"), ("Ann", "1980")]);
-        let ivo_among = |own: &[(&str, &str)]| sent[0].places(&sent, &party(own));
+        let ivo_among = |current: &[(&str, &str)]| sent[0].places(&sent, &party(current));
         assert_eq!(ivo_among(&[("Ann", "1980"), ("Ivo", "1970")]), [2]);
         assert_eq!(ivo_among(&[("Ivo", "1971")]), [1]);
         assert_eq!(ivo_among(&[("Iwo", "1970"), ("Ann", "1980")]), [1]);

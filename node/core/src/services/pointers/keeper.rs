@@ -161,12 +161,12 @@ impl PointerKeeper {
             if known.is_some() || is_wanted || share.read(|state| state.keeps_pointers())? {
                 let known = known.filter(|it| it.of == (share.slots(), generation));
                 has_resumed |= known.is_none();
-                let (one, begun) = match known {
+                let (leader, begun) = match known {
                     Some(known) => (known, Progress::new()),
                     None => LeaderState::resume(share, generation)?,
                 };
                 first.extend(begun);
-                led.push((share.clone(), one));
+                led.push((share.clone(), leader));
             }
         }
         if led.is_empty() {
@@ -183,27 +183,27 @@ impl PointerKeeper {
             // A claim must also cover what earlier leaders have stored.
             self.pointers.groups.linearize(DEADLINE).await?;
         }
-        if !led.iter().all(|(share, one)| one.is_current(share)) {
+        if !led.iter().all(|(share, leader)| leader.is_current(share)) {
             let (records, earlier) = (self.pointers.records.clone(), std::mem::take(&mut led));
             let (later, pointers) =
                 self.work.run(move || read(&records, generation, earlier)).await.ok_or_else(panicked)??;
             led = later;
             self.pointers.add(until, pointers).await?;
         }
-        let pointed = BTreeMap::from_iter(led.iter().filter_map(|(share, one)| Some((share.id(), one.pointed?))));
+        let pointed = BTreeMap::from_iter(led.iter().filter_map(|(share, leader)| Some((share.id(), leader.pointed?))));
         self.pointers.groups.claim_pointers(generation, pointed)?;
 
         let mut progress = Vec::new();
-        for (_, one) in &mut led {
-            let has_backfilled = one.saved.1.values().any(|it| it.backfill.is_some());
-            if !one.is_complete || has_backfilled || one.saved.0.elapsed() >= SAVE_EVERY {
-                let changed = one.progress.iter().filter(|(slot, it)| one.saved.1.get(*slot) != Some(*it));
+        for (_, leader) in &mut led {
+            let has_backfilled = leader.saved.1.values().any(|it| it.backfill.is_some());
+            if !leader.is_complete || has_backfilled || leader.saved.0.elapsed() >= SAVE_EVERY {
+                let changed = leader.progress.iter().filter(|(slot, it)| leader.saved.1.get(*slot) != Some(*it));
                 progress.extend(changed.map(|(slot, it)| (*slot, *it)));
-                one.saved = (Instant::now(), one.progress.clone());
+                leader.saved = (Instant::now(), leader.progress.clone());
             }
         }
         self.pointers.send(progress, |row| row.0, Change::Advance).await?;
-        Ok(led.into_iter().map(|(share, one)| (share.id(), one)).collect())
+        Ok(led.into_iter().map(|(share, leader)| (share.id(), leader)).collect())
     }
 
     async fn keep_removing(&self) {
@@ -250,14 +250,14 @@ impl PointerKeeper {
             });
             let (mut pointers, (purged, has_others)) = page.await.ok_or_else(panicked)??;
             let (last, has_outdated) = (pointers.last().copied(), pointers.len() == OUTDATED_MAX);
-            let mut places = Vec::new();
+            let mut forgotten = Vec::new();
             for (place, record) in purged {
                 pointers.extend(record.tokens.into_iter().map(|token| Pointer { generation, token, place }));
-                places.push(place);
+                forgotten.push(place);
             }
-            has_work |= has_outdated || places.len() == PURGED_MAX;
+            has_work |= has_outdated || forgotten.len() == PURGED_MAX;
             self.pointers.send(pointers, |row| slot_of(row.token), Change::Remove).await?;
-            self.pointers.send(places, |row| row.id.slot(), Change::Forget).await?;
+            self.pointers.send(forgotten, |row| row.id.slot(), Change::Forget).await?;
             let clean_at = (!has_outdated && !has_others).then_some(applied);
             *cleaning = Cleaning { of: cleaning.of, after: last, has_no_outdated: !has_outdated, clean_at };
         }
@@ -286,16 +286,16 @@ type Read = (Vec<(Share, LeaderState)>, Vec<(Pointer, Traits)>);
 /// Reads the records that lack pointers. Groups that are up to date come first, so that another group's backfill cannot
 /// use up the budget and make their pointers stale.
 fn read(records: &Records, generation: u32, mut led: Vec<(Share, LeaderState)>) -> Result<Read> {
-    led.sort_by_key(|(_, one)| !one.is_complete);
+    led.sort_by_key(|(_, leader)| !leader.is_complete);
     let (mut budget, mut pointers) = (BUDGET, Vec::new());
-    for (share, one) in led.iter_mut().filter(|(share, one)| !one.is_current(share)) {
+    for (share, leader) in led.iter_mut().filter(|(share, leader)| !leader.is_current(share)) {
         let (found, pointed) = share.read(|state| {
-            let (found, is_complete) = state.without_pointers(&mut one.progress, &mut budget)?;
+            let (found, is_complete) = state.without_pointers(&mut leader.progress, &mut budget)?;
             // A slot that the group has just adopted was not read.
             let (is_complete, index) = (is_complete && !share.has_gained(state)?, state.position()?.index());
             Ok((found, is_complete.then_some(index)))
         })?;
-        (one.is_complete, one.pointed) = (pointed.is_some(), pointed.or(one.pointed));
+        (leader.is_complete, leader.pointed) = (pointed.is_some(), pointed.or(leader.pointed));
         pointers.extend(found.iter().flat_map(|record| pointers_of(records, generation, record)));
     }
     Ok((led, pointers))

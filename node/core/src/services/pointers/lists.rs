@@ -88,7 +88,7 @@ impl Pointers {
         for share in routing.shares() {
             if !reach.missing.contains(&share.id()) && reading.needs_any(share) {
                 called.push(share.id());
-                calls.push(reach.within(ask(&routing, share, reading, has_level)));
+                calls.push(reach.within(query_group(&routing, share, reading, has_level)));
             }
         }
         let answers = join_all(calls).await;
@@ -110,7 +110,7 @@ fn merge(all: &mut [Listed], parts: Vec<Listed>) {
 }
 
 /// A group's own part of each list.
-async fn ask(routing: &Routing, share: &Share, reading: &Reading<'_>, has_level: bool) -> Result<Vec<Listed>> {
+async fn query_group(routing: &Routing, share: &Share, reading: &Reading<'_>, has_level: bool) -> Result<Vec<Listed>> {
     if !has_level {
         return Box::pin(query_older_node(routing, share, reading)).await;
     }
@@ -129,7 +129,7 @@ async fn follow(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> 
     let mut direct = Vec::new();
     for share in routing.shares() {
         if !covered.groups.contains(&share.id()) && reading.needs_any(share) {
-            direct.push(ask(routing, share, reading, true));
+            direct.push(query_group(routing, share, reading, true));
         }
     }
     let (parts, mut all) = try_join(try_join_all(direct), pointed_records(routing, covered, reading)).await?;
@@ -150,8 +150,8 @@ async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading
             return Err(ApiError::Internal("a number has too many documents to follow".into()));
         }
         all.push(Listed { continues_after, ..Listed::default() });
-        let places = pointed.iter().filter(|it| !it.is_over(reading.at)).map(|it| (it.place.id.slot(), Some(it.place)));
-        for (slot, place) in places.chain(reading.decoys(list, pointed).into_iter().map(|slot| (slot, None))) {
+        let positions = pointed.iter().filter(|it| !it.is_over(reading.at)).map(|it| (it.place.id.slot(), Some(it.place)));
+        for (slot, place) in positions.chain(reading.decoys(list, pointed).into_iter().map(|slot| (slot, None))) {
             let share = routing.holder(slot)?;
             if covered.groups.contains(&share.id()) && reading.needs(share, list) {
                 let (_, records) = wanted.entry(share.id()).or_insert((share, BTreeSet::new()));
@@ -182,15 +182,15 @@ async fn read_pointers(routing: &Routing, generation: u32, reading: &Reading<'_>
     for (index, list) in lists.iter().enumerate() {
         for token in &list.tokens {
             let share = routing.holder(slot_of(*token))?;
-            let (_, indexes, own) = by_group.entry(share.id()).or_insert((share, Vec::new(), Vec::new()));
+            let (_, indexes, group_lists) = by_group.entry(share.id()).or_insert((share, Vec::new(), Vec::new()));
             indexes.push(index);
-            own.push(List { tokens: vec![*token], ..*list });
+            group_lists.push(List { tokens: vec![*token], ..*list });
         }
     }
     let (mut order, mut queries) = (Vec::new(), Vec::new());
-    for (share, indexes, own) in by_group.into_values() {
+    for (share, indexes, group_lists) in by_group.into_values() {
         order.extend(indexes);
-        queries.push((share, LanePointers { generation, lists: own, sight: reading.sight.cloned(), at: reading.at }));
+        queries.push((share, LanePointers { generation, lists: group_lists, sight: reading.sight.cloned(), at: reading.at }));
     }
     let (answers, mut all) = (query_each(&queries).await?, vec![Vec::new(); lists.len()]);
     for (index, pointed) in order.into_iter().zip(answers.into_iter().flatten()) {
@@ -199,7 +199,7 @@ async fn read_pointers(routing: &Routing, generation: u32, reading: &Reading<'_>
     Ok(all)
 }
 
-/// Like [`ask`], but uses only the queries that a node below feature level 14 knows.
+/// Like [`query_group`], but uses only the queries that a node below feature level 14 knows.
 async fn query_older_node(routing: &Routing, share: &Share, reading: &Reading<'_>) -> Result<Vec<Listed>> {
     let (mut rows, mut calls) = (PartyRows { histories: Vec::new(), numbers: Vec::new() }, Vec::new());
     for list in reading.lists {
@@ -225,9 +225,9 @@ async fn query_older_node(routing: &Routing, share: &Share, reading: &Reading<'_
 
 async fn timeline_of(routing: &Routing, share: &Share, list: &List) -> Result<Listed> {
     let query = StoreTimeline { tokens: list.tokens.clone(), after: list.after, limit: list.limit + 1 };
-    let mut places = share.query(&query).await?;
-    let continues_after = cut(&mut places, list.limit);
-    let wanted = Vec::from_iter(places.iter().map(|place| (place.dataset, place.id, None)));
+    let mut positions = share.query(&query).await?;
+    let continues_after = cut(&mut positions, list.limit);
+    let wanted = Vec::from_iter(positions.iter().map(|place| (place.dataset, place.id, None)));
     let records = batches::records(routing, &wanted).await?.into_iter().flatten().collect();
     Ok(Listed { records, continues_after, is_unknown: false })
 }

@@ -195,22 +195,22 @@ fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec
         RecordKind::Manifest => {
             if let Ok(entry) = records.open_as::<Passenger>(record) {
                 let people = entry.traveller().people();
-                let own =
+                let lookup_tokens =
                     Vec::from_iter(people.iter().flat_map(ManifestReader::manifest_keys).map(|it| ring.case(&it)));
-                tokens.retain(|token| own.contains(token));
+                tokens.retain(|token| lookup_tokens.contains(token));
                 is_brief = entry.journey.over_on(header.created.at) <= Day::of(header.created.at).plus(BRIEF_DAYS);
             }
         }
         RecordKind::I94 => {
             if let Ok(case) = records.open_as::<Case>(record) {
-                let own = Vec::from_iter(case.people.iter().flat_map(|holder| records.stay_tokens(holder)));
-                tokens.retain(|token| own.contains(token));
+                let lookup_tokens = Vec::from_iter(case.people.iter().flat_map(|holder| records.stay_tokens(holder)));
+                tokens.retain(|token| lookup_tokens.contains(token));
             }
         }
         _ => {
             if let Ok(document) = records.open_as::<TravelDocument>(record) {
-                let own = records.numbers(&document.number_keys());
-                tokens.retain(|token| own.contains(token));
+                let lookup_tokens = records.numbers(&document.number_keys());
+                tokens.retain(|token| lookup_tokens.contains(token));
             }
         }
     }

@@ -107,18 +107,18 @@ impl Dispositions {
         let has_own_term = Vec::from_iter(request.travellers.iter().map(|it| given(&it.admit_until).is_some()));
         let checked = {
             let (mut i94s, mut checks) = (i94s_of(cases), Vec::new());
-            for (place, (id, crossing)) in crossings.iter().enumerate() {
-                let entry = Entry { id: *id, crossing, at: admitted.at, has_own_term: has_own_term[place] };
+            for (index, (id, crossing)) in crossings.iter().enumerate() {
+                let entry = Entry { id: *id, crossing, at: admitted.at, has_own_term: has_own_term[index] };
                 checks.push(self.stays.check_entry(admitted, entry, i94s.remove(id)));
             }
             join_all(checks).await
         };
         let (mut i94s, mut marks) = (i94s_of(cases), Vec::new());
-        for (place, notes) in checked.into_iter().enumerate() {
-            let (mut notes, (id, crossing)) = (notes?, &crossings[place]);
-            let Some(Advised { state, entry }) = advised.get(place).filter(|_| is_entry(crossing)) else { continue };
-            let (field, mut i94) = (field_of(place), i94s.remove(id));
-            let admission = Entry { id: *id, crossing, at: admitted.at, has_own_term: has_own_term[place] };
+        for (index, notes) in checked.into_iter().enumerate() {
+            let (mut notes, (id, crossing)) = (notes?, &crossings[index]);
+            let Some(Advised { state, entry }) = advised.get(index).filter(|_| is_entry(crossing)) else { continue };
+            let (field, mut i94) = (field_of(index), i94s.remove(id));
+            let admission = Entry { id: *id, crossing, at: admitted.at, has_own_term: has_own_term[index] };
             // A fault of the visa or of the days left is refused for every caller, as in earlier releases.
             let may_refuse = admitted.requires_reasons || notes.iter().any(|it| it.needs_reason);
             notes.extend(self.apply_rules(admission, entry, i94.as_deref_mut()));
@@ -131,8 +131,8 @@ impl Dispositions {
                 objection = Some((Objection::Compare, AFTER_COMPARE.into()));
             }
             let may_learn = self.may_learn_advice(admitted);
-            for Note { warning: own, .. } in notes.into_iter().filter(|_| may_learn) {
-                warnings.push(warning(&format!("{field}.{}", own.field), own.text));
+            for Note { warning: finding, .. } in notes.into_iter().filter(|_| may_learn) {
+                warnings.push(warning(&format!("{field}.{}", finding.field), finding.text));
             }
             let Some((objection, text)) = objection else { continue };
             // A decision against the advice is flagged already.
@@ -194,11 +194,11 @@ mod tests {
         }
     }
 
-    fn ruled(known: &Traveller, class: &str, own: Option<AdmitUntil>) -> Ruling {
+    fn ruled(known: &Traveller, class: &str, chosen_term: Option<AdmitUntil>) -> Ruling {
         let rules = EntryTable { is_on: true, ..EntryTable::default() }.in_force().expect("valid").expect("on");
         let terms = Terms::new([]);
-        let until = own.or(terms.of(class).usual_term(known.day));
-        let choice = Choice { class, until, has_own_term: own.is_some() };
+        let until = chosen_term.or(terms.of(class).usual_term(known.day));
+        let choice = Choice { class, until, has_own_term: chosen_term.is_some() };
         rule_on(&rules, &terms, known, choice)
     }
 

@@ -64,8 +64,8 @@ impl RecentParties {
     /// When a crossing's passport expires, if this node read that at the lane.
     pub(super) fn passport_expiry(&self, crossing: &Crossing) -> Option<Day> {
         let (number, all) = (normalise_number(&crossing.document.as_ref()?.number), self.lock());
-        let own = all.get(&crossing.encounter)?.iter().find(|(_, it)| it.document.as_ref() == Some(&number));
-        own?.1.passport_expires
+        let holder = all.get(&crossing.encounter)?.iter().find(|(_, it)| it.document.as_ref() == Some(&number));
+        holder?.1.passport_expires
     }
 
     /// Records which travellers an encounter is about.
@@ -86,9 +86,9 @@ impl Dispositions {
         let given = self.inspector.advice.given(encounter)?;
         let all = self.inspector.parties.lock();
         let inspected = all.get(&encounter)?;
-        let advised = |own: &Token| {
-            let place = inspected.iter().position(|(digest, _)| digest == own)?;
-            Some(Advised { state: *given.get(place)?, entry: inspected[place].1.clone() })
+        let advised = |wanted: &Token| {
+            let index = inspected.iter().position(|(digest, _)| digest == wanted)?;
+            Some(Advised { state: *given.get(index)?, entry: inspected[index].1.clone() })
         };
         travellers.iter().map(advised).collect()
     }
@@ -106,9 +106,9 @@ impl Dispositions {
         let screened = tokio::time::timeout((LANE_WAIT * 3 / 2).min(admitted.left()? / 2), screening).await;
         let screened = screened.ok().and_then(Result::ok).map(|party| (party.travellers, party.entries));
         let (members, entries) = screened.unwrap_or_default();
-        let advised = |place: usize| Advised {
-            state: members.get(place).and_then(|it| State::from_code(&it.verdict.state)).unwrap_or(State::AskAgain),
-            entry: entries.get(place).cloned().unwrap_or_default(),
+        let advised = |index: usize| Advised {
+            state: members.get(index).and_then(|it| State::from_code(&it.verdict.state)).unwrap_or(State::AskAgain),
+            entry: entries.get(index).cloned().unwrap_or_default(),
         };
         Ok((0..travellers.len()).map(advised).collect())
     }
@@ -162,7 +162,7 @@ impl Dispositions {
         warnings: &mut Vec<message::Warning>,
     ) -> Result<Vec<Term>, ApiError> {
         let mut marks = Vec::new();
-        for (place, ((crossing_id, crossing), advised)) in decision.crossings.iter().zip(advised).enumerate() {
+        for (index, ((crossing_id, crossing), advised)) in decision.crossings.iter().zip(advised).enumerate() {
             let advice = advised.state.advice();
             if !is_against(advice, &crossing.disposition) || self.awaits_sign_off(admitted, crossing).await? {
                 continue;
@@ -171,7 +171,7 @@ impl Dispositions {
             if crossing.comment.is_some() || !self.may_learn_advice(admitted) {
                 continue;
             }
-            let field = format!("{}.comment", field_of(place));
+            let field = format!("{}.comment", field_of(index));
             // Do not refuse the retry of a decision that is already recorded: the advice may have changed since then.
             if incomplete == Incomplete::Refuse && !Box::pin(self.was_recorded(admitted, id)).await? {
                 let reason = "give a reason for deciding against the advice, or check the traveller again";

@@ -94,13 +94,13 @@ struct Notes {
     waived: Vec<String>,
 }
 
-fn label(whom: u16) -> String {
-    if whom == VEHICLE { "vehicle".to_string() } else { format!("traveller {whom}") }
+fn label(position: u16) -> String {
+    if position == VEHICLE { "vehicle".to_string() } else { format!("traveller {position}") }
 }
 
 /// Whether an event says that the history of a traveller, or of the vehicle, could not be read.
-pub(super) fn lacked_history(payload: &EventPayload, whom: u16) -> bool {
-    let line = format!("{}: {HISTORY}: {NO_HISTORY}", label(whom));
+pub(super) fn lacked_history(payload: &EventPayload, position: u16) -> bool {
+    let line = format!("{}: {HISTORY}: {NO_HISTORY}", label(position));
     payload.terms.iter().any(|term| term.field == UNCHECKED && term.value == line)
 }
 
@@ -114,27 +114,27 @@ pub(crate) fn answer_of(
 ) -> Answer {
     let partial = gaps.contains(&Gap::Lookouts);
     let mut notes = Notes { unchecked: Vec::from_iter(partial.then(|| PARTIAL.to_string())), ..Notes::default() };
-    let mut whole = Findings::new([], notes.unchecked.clone(), !looked_up.is_empty());
+    let mut party_findings = Findings::new([], notes.unchecked.clone(), !looked_up.is_empty());
     let (mut travellers, mut members) = (Vec::new(), Vec::new());
     for (query, (input, found)) in party.all().zip(looked_up).enumerate() {
-        let whom = party.whom(query);
+        let position = party.whom(query);
         // Instructions to meet a passenger on arrival come first: a verdict has room for few instructions, and those of
         // a lookout can also be read in its record.
         let mut lines = Vec::from_iter(found.meetings.iter().map(|it| it.line.clone()));
         lines.extend(instructions.of(&found.hits));
         lines.extend(found.manifest.as_ref().and_then(manifest_instruction));
-        let (mut answer, mut findings) = notes.add(whom, &input.presented, found, more(payload, query), partial);
+        let (mut answer, mut findings) = notes.add(position, &input.presented, found, more(payload, query), partial);
         findings.instructions = lines;
-        let message::Verdict { advice, reason, referral, .. } = flags.verdict(&findings, |it| it == whom);
+        let message::Verdict { advice, reason, referral, .. } = flags.verdict(&findings, |it| it == position);
         (answer.refer, answer.reason, answer.referral) = (advice == Advice::Refer.code(), reason, referral);
-        whole = whole.merged(&findings);
+        party_findings = party_findings.merged(&findings);
         travellers.push(answer);
         members.push(findings);
     }
     let count = party.travellers.len().min(travellers.len());
     let (vehicle, of_vehicle) = (travellers.split_off(count).pop().unwrap_or_default(), members.split_off(count).pop());
-    let members = members.into_iter().map(|own| of_vehicle.iter().fold(own, Findings::merged));
-    let local = PartyFindings { party: whole, travellers: members.collect() };
+    let members = members.into_iter().map(|of_traveller| of_vehicle.iter().fold(of_traveller, Findings::merged));
+    let local = PartyFindings { party: party_findings, travellers: members.collect() };
     let (verdict, verdicts) = flags.verdicts(&local);
     travellers.iter_mut().zip(verdicts).for_each(|(answer, verdict)| answer.verdict = Some(verdict));
     let Notes { grounds, mut unchecked, waived } = notes;
@@ -175,19 +175,19 @@ impl Notes {
     /// Adds one traveller, or the vehicle. Returns that member's answer, still without a verdict, and the findings.
     fn add(
         &mut self,
-        whom: u16,
+        position: u16,
         presented: &Presented,
         LookedUp { hits, standing, crossings, manifest, evidence, .. }: LookedUp,
         more: More,
         is_partial: bool,
     ) -> (message::TravellerAnswer, Findings) {
-        let (mut grounds, mut checklist) = (BTreeSet::from_iter(of_hits(whom, &hits)), presented.checklist.clone());
-        grounds.extend(presented.expired.then_some(Ground { cause: Cause::DocumentExpired, whom, record: None }));
+        let (mut grounds, mut checklist) = (BTreeSet::from_iter(of_hits(position, &hits)), presented.checklist.clone());
+        grounds.extend(presented.expired.then_some(Ground { cause: Cause::DocumentExpired, whom: position, record: None }));
         match &standing {
             Some(standing) if standing.state == ISSUER_UNCHECKED => {
-                self.waived.push(format!("{}: issuer record not checked", label(whom)));
+                self.waived.push(format!("{}: issuer record not checked", label(position)));
             }
-            Some(standing) => grounds.extend(of_document(whom, &standing.state, standing.holder_differs)),
+            Some(standing) => grounds.extend(of_document(position, &standing.state, standing.holder_differs)),
             None if presented.documents.is_empty() => {}
             None => checklist.fail("document", UNKNOWN_STATUS),
         }
@@ -199,8 +199,8 @@ impl Notes {
         }
         let gaps = Vec::from_iter(checklist.unchecked().map(|part| match part.reason.as_str() {
             // Do not reword these two lines: the digests of audited answers cover them.
-            UNKNOWN_STATUS | UNREADABLE_ZONE => format!("{}: {}", label(whom), part.reason),
-            _ => format!("{}: {part}", label(whom)),
+            UNKNOWN_STATUS | UNREADABLE_ZONE => format!("{}: {}", label(position), part.reason),
+            _ => format!("{}: {part}", label(position)),
         }));
         let is_complete = advise(&BTreeSet::new(), &[checklist]).advice == Advice::Go;
         let own_gaps = is_partial.then(|| PARTIAL.to_string()).into_iter().chain(gaps.iter().cloned()).collect();

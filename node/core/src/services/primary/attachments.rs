@@ -53,15 +53,15 @@ impl PrimaryService {
         admitted: &Admitted,
         request: message::AddBiometricRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, crossing) = (request_id(&request.request_id)?, id_of("crossing", &request.crossing)?);
+        let (change_id, crossing) = (request_id(&request.request_id)?, id_of("crossing", &request.crossing)?);
         let biometric = Biometric::read(crossing, &request.modality, &request.system, &request.reference)?;
         if ssn::guarded(&biometric.reference) != biometric.reference {
             return Err(Invalid::new("reference", "must not be a Social Security number".into()).into());
         }
         let record =
             self.reader.get_visible_as(admitted, RecordKind::Crossing, Act::Update, crossing).await?.into_inner();
-        let (id, there) = (RecordId::of_note(crossing, own), self.images.attachments::<Biometric>(crossing).await?);
-        if there.len() >= BIOMETRICS_MAX && there.iter().all(|other| other.id != id.to_string()) {
+        let (id, existing) = (RecordId::of_note(crossing, change_id), self.images.attachments::<Biometric>(crossing).await?);
+        if existing.len() >= BIOMETRICS_MAX && existing.iter().all(|other| other.id != id.to_string()) {
             return Err(Invalid::new(
                 "crossing",
                 format!("has {BIOMETRICS_MAX} biometric references: remove one first"),
@@ -69,7 +69,7 @@ impl PrimaryService {
             .into());
         }
         let heading = Heading::attached_to(&record.header, id, RecordKind::Biometric);
-        self.record_handlers.handlers(BIOMETRIC_ADD, admitted).write(own, heading, None, &biometric).await
+        self.record_handlers.handlers(BIOMETRIC_ADD, admitted).write(change_id, heading, None, &biometric).await
     }
 
     pub(super) async fn withdraw_biometric(
@@ -77,7 +77,7 @@ impl PrimaryService {
         admitted: &Admitted,
         request: message::RemoveBiometricRequest,
     ) -> Reply<message::ChangeResponse> {
-        let own = request_id(&request.request_id)?;
+        let change_id = request_id(&request.request_id)?;
         let (crossing, id) = (id_of("crossing", &request.crossing)?, id_of("biometric", &request.biometric)?);
         let record =
             self.reader.get_visible_as(admitted, RecordKind::Crossing, Act::Update, crossing).await?.into_inner();
@@ -86,6 +86,6 @@ impl PrimaryService {
         if self.records.open_as::<Biometric>(&stored)?.crossing != crossing {
             return Err(ApiError::NoRecord);
         }
-        self.images.detach_from(admitted, BIOMETRIC_REMOVE, own, &record, stored.header).await
+        self.images.detach_from(admitted, BIOMETRIC_REMOVE, change_id, &record, stored.header).await
     }
 }

@@ -103,9 +103,9 @@ impl Verifier<'_> {
     }
 
     fn reasons(&self, reasons: &[Reason]) -> Vec<message::AuthenticityReason> {
-        let own =
+        let store_fault =
             self.store.is_none().then(|| reason("trust-store-unavailable", "The node cannot read its trust store"));
-        own.into_iter().chain(reasons.iter().map(|it| reason(it.code, &it.text))).take(REASONS_MAX).collect()
+        store_fault.into_iter().chain(reasons.iter().map(|it| reason(it.code, &it.text))).take(REASONS_MAX).collect()
     }
 
     fn chip(&self, store: &TrustStore, scan: &Scan, shown: &Query, flags: &mut Vec<Flag>) -> message::ChipCheck {
@@ -197,12 +197,12 @@ impl Verifier<'_> {
 
     /// Whether a visa's printed zone has the number in its seal, but other dates.
     fn is_visa_altered(&self, report: &SealReport, scan: &Scan) -> bool {
-        let Some(sealed) = visa_zone(report).and_then(|zone| read_visa(&zone, self.at).ok()) else { return false };
+        let Some(in_seal) = visa_zone(report).and_then(|zone| read_visa(&zone, self.at).ok()) else { return false };
         let texts = [Some(scan.read.visa.as_str()), scan.printed_zone()];
         texts.into_iter().flatten().filter_map(|text| read_visa(text, self.at).ok()).any(|printed| {
-            printed.number == sealed.number
+            printed.number == in_seal.number
                 && printed.expires.is_some()
-                && (printed.expires, printed.birth_date) != (sealed.expires, sealed.birth_date)
+                && (printed.expires, printed.birth_date) != (in_seal.expires, in_seal.birth_date)
         })
     }
 

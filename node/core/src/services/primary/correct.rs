@@ -131,7 +131,7 @@ impl Dispositions {
         admitted: &Admitted,
         request: &message::CorrectCrossingRequest,
     ) -> Result<(Correction, u64), ApiError> {
-        let (own, reason) = (request_id(&request.request_id)?, reason("reason", &request.reason)?);
+        let (change_id, reason) = (request_id(&request.request_id)?, reason("reason", &request.reason)?);
         let (until, void) = (AdmitUntil::read(&request.admit_until)?, request.void);
         if void && corrected_fields(request).len() > 1 {
             return Err(invalid("void", "cannot be combined with a corrected field"));
@@ -162,7 +162,7 @@ impl Dispositions {
         }
         let (after, stamp) =
             (Corrected::new(after, reason), Stamp { by: admitted.caller.user.clone(), at: admitted.at });
-        Ok((Correction { request: own, header: base.header, before, after, void, until, stamp }, newest.header.version))
+        Ok((Correction { request: change_id, header: base.header, before, after, void, until, stamp }, newest.header.version))
     }
 
     /// Screens a corrected traveller, vehicle or decision, and returns the advice if the crossing now goes against it.
@@ -193,7 +193,7 @@ impl Dispositions {
                 walk.record(row).await?.filter(|it| it.header.kind.is_case() && it.header.owner == header.owner);
             let Some(record) = record else { continue };
             let case: Case = self.records.open_as(&record)?;
-            let place = match &case.details {
+            let target = match &case.details {
                 Details::I94(i94) if i94.crossing == Some(id) && case.state != CaseState::Void => &mut related.i94,
                 Details::Secondary(inspection) => {
                     // The inspection is related if the crossing opened or ended it. A crossing from a sign-off is in
@@ -212,7 +212,7 @@ impl Dispositions {
                 }
                 _ => continue,
             };
-            *place = Some((record.header, case));
+            *target = Some((record.header, case));
         }
         Ok(related)
     }
@@ -244,12 +244,12 @@ impl Dispositions {
     ) -> Result<Option<(Heading, Option<u64>, Case)>, ApiError> {
         let Correction { header, before, after: Corrected { crossing: after, .. }, until, .. } = correction;
         let cases = correction.of_cases();
-        let next = |own: &RecordHeader, case| (Heading::after(own.clone()), Some(own.version), case);
+        let next = |i94_header: &RecordHeader, case| (Heading::after(i94_header.clone()), Some(i94_header.version), case);
         if correction.void {
-            return Ok(i94.as_ref().map(|(own, case)| next(own, cases.void(case.clone()))));
+            return Ok(i94.as_ref().map(|(i94_header, case)| next(i94_header, cases.void(case.clone()))));
         }
         if is_same_admission(before, after) && until.is_none() {
-            return Ok(i94.as_ref().and_then(|(own, case)| Some(next(own, cases.amend(case, None)?))));
+            return Ok(i94.as_ref().and_then(|(i94_header, case)| Some(next(i94_header, cases.amend(case, None)?))));
         }
         if header.source.is_some() {
             let unused = || invalid("admit_until", "a crossing from another system has no I-94 here");
@@ -258,13 +258,13 @@ impl Dispositions {
         // After secondary inspection, the stay counts from the officer's decision.
         let concluded = inspection.iter().flat_map(|(_, case)| &case.log).rfind(|it| it.step == StepKind::Conclude);
         let arrived = concluded.map_or(header.created.at, |entry| entry.stamp.at);
-        let (mut wanted, own_warnings) =
+        let (mut wanted, stay_warnings) =
             self.case_reader.stay_of(&mut Codes::new(&self.groups, &self.gate), header.id, after, *until, arrived)?;
         // If the class of admission is unchanged, keep the I-94's term, which an officer may have set or extended.
         let keeps_term = i94.is_some() && until.is_none() && before.class_of_admission == after.class_of_admission;
         let entry = Entry { id: header.id, crossing: after, at: arrived, has_own_term: until.is_some() };
         if !keeps_term {
-            warnings.extend(own_warnings);
+            warnings.extend(stay_warnings);
             let notes = Box::pin(self.stays.check_entry(admitted, entry, wanted.as_mut())).await?;
             warnings.extend(notes.into_iter().map(|note| note.warning));
         }
@@ -274,9 +274,9 @@ impl Dispositions {
         }
         Ok(match (i94, wanted) {
             (None, None) => None,
-            (Some((own, case)), None) => Some(next(own, cases.void(case.clone()))),
-            (Some((own, case)), Some(wanted)) => {
-                cases.amend(case, Some(&wanted).filter(|_| !keeps_term)).map(|case| next(own, case))
+            (Some((i94_header, case)), None) => Some(next(i94_header, cases.void(case.clone()))),
+            (Some((i94_header, case)), Some(wanted)) => {
+                cases.amend(case, Some(&wanted).filter(|_| !keeps_term)).map(|case| next(i94_header, case))
             }
             (None, Some(wanted)) => {
                 let id = RecordId::of_note(header.id, correction.request);

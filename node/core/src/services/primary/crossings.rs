@@ -65,7 +65,7 @@ pub(super) fn encounter_of(text: &str) -> Result<RequestId, Invalid> {
 }
 
 /// Decodes a page position.
-fn place_of(bytes: &[u8]) -> Option<Timed> {
+fn decode_position(bytes: &[u8]) -> Option<Timed> {
     let (at, id) = bytes.split_first_chunk::<8>()?;
     let (at, id) = (UnixMillis(u64::from_be_bytes(*at)), RecordId(id.try_into().ok()?));
     Some(Timed { at, dataset: CROSSINGS, id })
@@ -82,14 +82,14 @@ impl PrimaryService {
         let after = match request.page_token.as_str() {
             "" => to.map(before),
             token => {
-                let place = self.records.place_of(token).and_then(|place| place_of(&place));
-                Some(place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
+                let position = self.records.place_of(token).and_then(|position| decode_position(&position));
+                Some(position.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
             }
         };
         self.shards.current(admitted).await?;
         let (found, next) = self.crossings.crossings_after(admitted, &wanted, (from, after), size).await?;
         let next = next.map(|Timed { at, id, .. }| [&at.0.to_be_bytes()[..], &id.0].concat());
-        let next_page_token = next.map(|place| self.records.place_token(&place)).transpose()?.unwrap_or_default();
+        let next_page_token = next.map(|position| self.records.place_token(&position)).transpose()?.unwrap_or_default();
         let results = found.iter().map(|one| audit_reference(one.header.id, one.header.version)).collect();
         let payload = EventPayload { results, ..admitted.payload() };
         let crossings = found.into_iter().map(crossing_message).collect();
@@ -152,11 +152,11 @@ mod tests {
 
     #[test]
     fn insufficient_search_criteria_are_rejected_with_the_missing_field() {
-        let asked = |name: &str, birth_date: &str, port: &str| {
+        let criteria = |name: &str, birth_date: &str, port: &str| {
             let (name, birth_date, port) = (name.into(), birth_date.into(), port.into());
             wanted(&message::CrossingsRequest { name, birth_date, port, ..Default::default() })
         };
-        assert!(asked("Ann Lee", "1970-01-02", "").is_ok() && asked("", "", "2404").is_ok());
+        assert!(criteria("Ann Lee", "1970-01-02", "").is_ok() && criteria("", "", "2404").is_ok());
         for (name, birth_date, port, field) in [
             ("Ann Lee", "", "2404", "birth_date"),
             ("", "1970", "", "name"),
@@ -165,14 +165,14 @@ mod tests {
             ("", "", "two words", "port"),
             ("", "", "", "document"),
         ] {
-            assert_eq!(asked(name, birth_date, port).expect_err(field).field, field);
+            assert_eq!(criteria(name, birth_date, port).expect_err(field).field, field);
         }
     }
 
     #[test]
     fn a_page_position_round_trips_and_another_lists_is_rejected() {
-        let place = before(UnixMillis(7));
-        assert_eq!(place_of(&[&place.at.0.to_be_bytes()[..], &place.id.0].concat()), Some(place));
-        assert_eq!((place_of(&[0; 21]), place_of(&[0; 8]), place_of(&[])), (None, None, None));
+        let position = before(UnixMillis(7));
+        assert_eq!(decode_position(&[&position.at.0.to_be_bytes()[..], &position.id.0].concat()), Some(position));
+        assert_eq!((decode_position(&[0; 21]), decode_position(&[0; 8]), decode_position(&[])), (None, None, None));
     }
 }

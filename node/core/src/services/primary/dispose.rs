@@ -141,7 +141,7 @@ impl Dispositions {
         }
         let (submitted, mut warnings) = (Submitted { id, request: &request, incomplete }, Vec::new());
         let mut decision = self.prepare_disposition(admitted, submitted, &mut warnings).await?;
-        // This comes first, because it recalls the visas of an inspection on another node.
+        // This comes first, because it retrieves the visas that were shown at an inspection on another node.
         let advised = Box::pin(self.advice_for(admitted, &request, &decision.decision)).await?;
         let mut marks =
             Box::pin(self.compare_with_advice(admitted, submitted, &decision.decision, &advised, &mut warnings))
@@ -233,12 +233,12 @@ impl Dispositions {
         check_count(request.travellers.len())?;
         let (mut crossings, mut stays) = (Vec::new(), Vec::new());
         let mut codes = Codes::new(&self.groups, &self.gate).sharing(&self.reference);
-        for (place, decided) in (0_u16..).zip(&request.travellers) {
-            let field = field_of(place.into());
-            let crossing = self.decided(&shared, place, decided, &mut codes).and_then(|mut crossing| {
-                let own_id = RecordId::of_request_at(id, place);
-                let (i94, own) =
-                    self.entry(&mut codes, &mut crossing, &decided.admit_until, own_id, admitted.at, incomplete)?;
+        for (index, decided) in (0_u16..).zip(&request.travellers) {
+            let field = field_of(index.into());
+            let crossing = self.decided(&shared, index, decided, &mut codes).and_then(|mut crossing| {
+                let crossing_id = RecordId::of_request_at(id, index);
+                let (i94, entry_warnings) =
+                    self.entry(&mut codes, &mut crossing, &decided.admit_until, crossing_id, admitted.at, incomplete)?;
                 if incomplete == Incomplete::Refuse && i94.is_some() && shows_a_licence(decided) {
                     return Err(Invalid::new("mrz", NEEDS_A_PASSPORT.into()).into());
                 }
@@ -247,7 +247,7 @@ impl Dispositions {
                 {
                     return Err(Invalid::new(field, NEEDS_A_PERSON.into()).into());
                 }
-                warnings.extend(own.into_iter().map(|it| warning(&format!("{field}.{}", it.field), it.text)));
+                warnings.extend(entry_warnings.into_iter().map(|it| warning(&format!("{field}.{}", it.field), it.text)));
                 stays.push(i94);
                 Ok(crossing)
             });
@@ -263,16 +263,16 @@ impl Dispositions {
             cases: Vec::new(),
             content: self.case_writer.request_digest(request),
         };
-        for ((place, crossing), decided) in (0_u16..).zip(crossings).zip(&request.travellers) {
+        for ((index, crossing), decided) in (0_u16..).zip(crossings).zip(&request.travellers) {
             let case = match has_cases {
-                true => Ok(Self::case_of_crossing(id, place, &crossing, decided, stays[usize::from(place)].take())),
+                true => Ok(Self::case_of_crossing(id, index, &crossing, decided, stays[usize::from(index)].take())),
                 false if given(&decided.admit_until).is_none() => Ok(None),
                 false => {
                     Err(Invalid::new("admit_until", format!("needs feature level {}", Feature::Cases.level())).into())
                 }
             };
-            decision.cases.extend(case.map_err(|error| within(error, &field_of(place.into())))?);
-            decision.crossings.push((RecordId::of_request_at(id, place), crossing));
+            decision.cases.extend(case.map_err(|error| within(error, &field_of(index.into())))?);
+            decision.crossings.push((RecordId::of_request_at(id, index), crossing));
         }
         Box::pin(self.inspector.screen_referrals(admitted, request, decision)).await
     }
@@ -326,12 +326,12 @@ impl Dispositions {
     /// needs no further permission.
     fn case_of_crossing(
         request: RequestId,
-        place: u16,
+        index: u16,
         crossing: &Crossing,
         decided: &message::Disposition,
         i94: Option<I94>,
     ) -> Option<(RecordId, Case)> {
-        let [crossing_id, id] = [place, place + TRAVELLERS_MAX as u16].map(|at| RecordId::of_request_at(request, at));
+        let [crossing_id, id] = [index, index + TRAVELLERS_MAX as u16].map(|at| RecordId::of_request_at(request, at));
         let details = if let Some(i94) = i94 {
             Details::I94(i94)
         } else if crossing.disposition == REFERRED {
@@ -397,7 +397,7 @@ impl Dispositions {
     fn decided(
         &self,
         shared: &SharedDecision<'_>,
-        place: u16,
+        index: u16,
         decided: &message::Disposition,
         codes: &mut Codes<'_>,
     ) -> Result<Crossing, ApiError> {
@@ -416,7 +416,7 @@ impl Dispositions {
         };
         let crossing = Crossing {
             encounter: shared.encounter,
-            place: place + 1,
+            place: index + 1,
             port: shared.port.clone(),
             lane: shared.lane.lane.clone(),
             direction: shared.lane.direction,
@@ -462,7 +462,7 @@ fn ending_a_stay(decision: &LaneDecision) -> Vec<(RecordId, Crossing)> {
 
 fn response(decision: &LaneDecision, warnings: Vec<message::Warning>) -> message::DisposeResponse {
     let mut response = message::DisposeResponse { warnings, ..Default::default() };
-    for (place, (crossing, _)) in decision.crossings.iter().enumerate() {
+    for (index, (crossing, _)) in decision.crossings.iter().enumerate() {
         response.crossings.push(crossing.to_string());
         for (id, case) in &decision.cases {
             let until = match &case.details {
@@ -471,7 +471,7 @@ fn response(decision: &LaneDecision, warnings: Vec<message::Warning>) -> message
                 _ => continue,
             };
             response.cases.push(message::OpenedCase {
-                traveller: place as u32 + 1,
+                traveller: index as u32 + 1,
                 kind: case.details.kind().to_string(),
                 id: id.to_string(),
                 number: case.number.clone(),

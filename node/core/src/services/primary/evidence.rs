@@ -30,7 +30,7 @@ impl Evidence {
     }
 
     /// Encodes the evidence as a row of an audit event. None if there is no evidence.
-    pub(super) fn kept(&self, member: usize) -> Option<Inspected> {
+    pub(super) fn to_audit_row(&self, member: usize) -> Option<Inspected> {
         let Self { chip, seals, visa, is_visa_hidden, stay } = self;
         if chip.is_none() && seals.is_empty() && visa.is_none() && stay.is_none() {
             return None;
@@ -46,7 +46,7 @@ impl Evidence {
         rows.split_at(rows.iter().position(|row| row.hits >= FIRST_ROW).unwrap_or(rows.len()))
     }
 
-    /// Reads what [`Self::kept`] writes.
+    /// Reads what [`Self::to_audit_row`] writes.
     pub(super) fn of_row(row: &Inspected) -> Option<(usize, Self)> {
         let message::TravellerAnswer { chip, seals, visa, stay, .. } =
             message::TravellerAnswer::decode(row.standing.as_deref()?).ok()?;

@@ -17,7 +17,7 @@ use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
 use crate::services::primary::FLAGGED;
 use crate::services::primary::dispose::Dispositions;
-use crate::services::primary::queries::{bytes_of, places_of};
+use crate::services::primary::queries::{bytes_of, positions_of};
 use crate::services::reading::audit_reference;
 use crate::services::requests::page_size;
 use crate::services::shards::log_reads::Order;
@@ -43,22 +43,22 @@ impl Dispositions {
         }
         let (size, caller, logs) =
             (page_size(request.page_size)?, &admitted.caller, self.shards.current_logs(admitted).await?);
-        let mut among = logs.within(Some(admitted.at.before(PERIOD_MS)), None).await?;
+        let mut ranges = logs.within(Some(admitted.at.before(PERIOD_MS)), None).await?;
         if !request.page_token.is_empty() {
-            let before = self.records.place_of(&request.page_token).and_then(|bytes| places_of(&bytes));
+            let before = self.records.place_of(&request.page_token).and_then(|bytes| positions_of(&bytes));
             let before = before.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?;
-            among = among.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
+            ranges = ranges.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
         }
         self.store.catch_up(None, admitted.left()?).await?;
         let token = self.records.keys().ring().position(&ReviewMark::list(caller.agency.as_str(), &caller.port));
         let ways = [FoundBy::Token(token)];
-        let mut reading = logs.read(&ways, among, Order::NewestFirst);
+        let mut reading = logs.read(&ways, ranges, Order::NewestFirst);
         let (mut crossings, mut results, mut seen, mut looked_at) = (Vec::new(), Vec::new(), BTreeSet::new(), 0);
         let next = loop {
-            let places = reading.places();
+            let positions = reading.places();
             let Some(MergedLeaf { index, stored, .. }) = reading.next().await? else { break None };
             if crossings.len() >= size || looked_at >= LIST_LOOKED_AT_MAX {
-                break Some(places);
+                break Some(positions);
             }
             looked_at += 1;
             let (leaf, payload) = self.reader.decrypt_event(index, &stored)?;

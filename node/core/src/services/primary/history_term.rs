@@ -34,7 +34,7 @@ impl QueryHistory {
         if !terms.may_have_ended(Day::of(UnixMillis(header.at_ms)), &AgencyId::new(&header.agency)?) {
             return Ok(false);
         }
-        let (store, mut kept) = (&self.crossings.store, BTreeSet::new());
+        let (store, mut retained_travellers) = (&self.crossings.store, BTreeSet::new());
         let tokens = [self.records.keys().ring().crossing(&Way::Encounter(RequestId(header.id)))];
         let rows = store.timeline(&tokens, None, 2 * TRAVELLERS_MAX).await?;
         let wanted = Vec::from_iter(rows.iter().map(|row| (CROSSINGS, row.id, None)));
@@ -46,8 +46,8 @@ impl QueryHistory {
             if terms.has_ended(Basis::of_crossing(&crossing, record.header.created.at), &record.header.owner) {
                 return Ok(true);
             }
-            kept.insert((crossing.name, crossing.birth_date, crossing.document.map(|it| it.number)));
+            retained_travellers.insert((crossing.name, crossing.birth_date, crossing.document.map(|it| it.number)));
         }
-        Ok(kept.len() < payload.terms.iter().filter(|term| term.field == TRAVELLER).count().max(1))
+        Ok(retained_travellers.len() < payload.terms.iter().filter(|term| term.field == TRAVELLER).count().max(1))
     }
 }

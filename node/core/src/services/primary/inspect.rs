@@ -162,7 +162,7 @@ impl Inspector {
         payload: &mut EventPayload,
     ) {
         payload.beside = Beside::of(report.members.iter().flat_map(LookedUp::shown_ids).collect(), Vec::new());
-        payload.inspected = Some(LookedUp::all_kept(&report.members));
+        payload.inspected = Some(LookedUp::to_audit_rows(&report.members));
         payload.terms.extend(report.missing().into_iter().map(|it| Term { field: MISSING.into(), value: it.into() }));
         let issuer = report.gaps.contains(&Gap::IssuerRecord).then_some(ISSUER_CHECK);
         let history = (report.needs_recheck() && self.rechecks_history()).then_some(HISTORY_CHECK);

@@ -73,9 +73,9 @@ impl QueryHistory {
             return Ok(PastInspections::default());
         }
         let logs = self.shards.current_logs(admitted).await?;
-        let among = logs.within(Some(from), None).await?;
+        let ranges = logs.within(Some(from), None).await?;
         let ways = Vec::from_iter(about.iter().map(|it| FoundBy::Token(self.records.keys().ring().asked(it))));
-        let mut reading = logs.read(&ways, among, Order::NewestFirst);
+        let mut reading = logs.read(&ways, ranges, Order::NewestFirst);
         let mut found = PastInspections { is_behind: !logs.behind.is_empty(), ..PastInspections::default() };
         let (mut redaction, mut encounters) = (self.redactor.redaction(admitted), BTreeSet::new());
         let terms = self.crossing_terms()?;

@@ -57,8 +57,8 @@ pub(super) fn check_typed(field: &str, value: &str) -> Result<(), Invalid> {
 }
 
 /// The field of a traveller in a request.
-pub(super) fn field_of(place: usize) -> String {
-    format!("travellers[{place}]")
+pub(super) fn field_of(index: usize) -> String {
+    format!("travellers[{index}]")
 }
 
 /// Rejects a party with too many travellers.
@@ -117,7 +117,7 @@ impl Party {
     pub fn read(request: &message::InspectRequest, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
         let message::InspectRequest { travellers, plate, rfid, conveyance, lane: _, direction: _, mode: _, device: _ } =
             request;
-        let read = |(place, one)| traveller(one, at, tables).map_err(|error| error.within(&field_of(place)));
+        let read = |(index, one)| traveller(one, at, tables).map_err(|error| error.within(&field_of(index)));
         let travellers: Vec<QueryInput> = travellers.iter().enumerate().map(read).collect::<Result<_, _>>()?;
         // A misread tag must not stop the check of the travellers.
         if travellers.is_empty() && given(plate).is_none() || rfid.chars().count() > NUMBER_CHARS_MAX {

@@ -75,8 +75,8 @@ impl PrimaryService {
                 continue;
             };
             admitted.left()?;
-            let (ending, is_cut) = self.final_decisions(admitted, &reach, referred, &referral.crossing).await?;
-            body.more |= is_cut;
+            let (ending, is_incomplete) = self.final_decisions(admitted, &reach, referred, &referral.crossing).await?;
+            body.more |= is_incomplete;
             // Each decision ends one referral, even among namesakes.
             if ending.into_iter().any(|id| decisions.insert(id)) {
                 continue;
@@ -118,9 +118,9 @@ impl PrimaryService {
         let (pending, answers) = join(pending, join_all(calls)).await;
         let (pending, mut more) = pending?;
         for answer in answers {
-            let (records, is_cut) = if reach.is_sharded() { answer.unwrap_or((Vec::new(), true)) } else { answer? };
+            let (records, is_incomplete) = if reach.is_sharded() { answer.unwrap_or((Vec::new(), true)) } else { answer? };
             stored.extend(records);
-            more |= is_cut;
+            more |= is_incomplete;
         }
         more |= pending.len().max(stored.len()) >= SCANNED_MAX || reach.routing.whole().is_err();
         stored.sort_by_key(|record: &StoredRecord| Reverse(record.header.created.at));
@@ -151,12 +151,12 @@ impl PrimaryService {
         referral: &Crossing,
     ) -> Result<(Vec<RecordId>, bool), ApiError> {
         let key = PendingKey::Encounter(referral.encounter);
-        let (all, is_cut) = self.pending.pending_decisions(admitted, reach, key, PAGE_MAX).await?;
+        let (all, is_incomplete) = self.pending.pending_decisions(admitted, reach, key, PAGE_MAX).await?;
         let later = all
             .into_iter()
             .filter(|it| it.decided.at >= referred.created.at && it.header.agency == admitted.caller.agency.as_str());
         let crossings = later.flat_map(|it| it.decision.decision.crossings);
-        Ok((crossings.filter(|(_, crossing)| decides_referral(crossing, referral)).map(|(id, _)| id).collect(), is_cut))
+        Ok((crossings.filter(|(_, crossing)| decides_referral(crossing, referral)).map(|(id, _)| id).collect(), is_incomplete))
     }
 
     async fn open_referral(

@@ -71,8 +71,8 @@ impl Inspector {
         };
         let (mut party, rules) =
             (Party::read(&request, admitted.at, &self.tables)?, self.searcher.rules(Purpose::new(PRIMARY)?)?);
-        let recalled = Box::pin(self.checks.chips.recall(admitted, occasion.encounter, &mut party)).await;
-        let scans = Vec::from_iter(recalled.iter().map(|it| Checked::recalled(it.flags.clone())));
+        let scan_findings = Box::pin(self.checks.chips.recall(admitted, occasion.encounter, &mut party)).await;
+        let scans = Vec::from_iter(scan_findings.iter().map(|it| Checked::recalled(it.flags.clone())));
         let lane = self.gate.with_function(admitted, Function::PrimaryQuery).unwrap_or_else(|| admitted.clone());
         let search = self.checks.lookouts.search_as_any_lane(&lane, &party, &rules).await?;
         let (reach, has_conveyance) = (self.shards.reach(&lane, LANE_WAIT)?, !vehicle.conveyance.trim().is_empty());
@@ -92,15 +92,15 @@ impl Inspector {
         let entries = EntryFacts::of_party(&party, &report);
         let mut exams = Vec::new();
         for at in 0..party.travellers.len() {
-            let own = report.flags.raised.iter().filter(|(whom, _)| *whom == party.whom(at)).map(|(_, flag)| *flag);
-            exams.push(exams_of(own, recalled.get(at).map(|it| it.faults.as_slice()).unwrap_or_default()));
+            let traveller_flags = report.flags.raised.iter().filter(|(position, _)| *position == party.whom(at)).map(|(_, flag)| *flag);
+            exams.push(exams_of(traveller_flags, scan_findings.get(at).map(|it| it.faults.as_slice()).unwrap_or_default()));
         }
         let (partners, has_missing) = (std::mem::take(&mut report.partners), !report.missing().is_empty());
         let answer = answer_of(lane.request, &party, report, &Instructions::default(), &EventPayload::default());
         let flags = &answer.flags;
         let has_gaps = answer.body.unchecked.len() > flags.partner_gaps.len() || has_missing;
         let incomplete = has_gaps || search.shortened.is_some();
-        let of_vehicle = answer.vehicle.map(|findings| flags.verdict(&findings, |whom| whom == VEHICLE));
+        let of_vehicle = answer.vehicle.map(|findings| flags.verdict(&findings, |position| position == VEHICLE));
         let (_, verdicts) = flags.verdicts(&answer.local);
         let members = verdicts.into_iter().chain(of_vehicle).zip(referring);
         let mut members = Vec::from_iter(members.map(|(verdict, referring)| ScreenedMember { verdict, referring }));

@@ -143,8 +143,8 @@ impl QueryHistory {
         let before = match request.page_token.as_str() {
             "" => None,
             token => {
-                let places = self.records.place_of(token).and_then(|bytes| places_of(&bytes));
-                Some(places.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
+                let positions = self.records.place_of(token).and_then(|bytes| positions_of(&bytes));
+                Some(positions.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
             }
         };
         let logs = self.shards.current_logs(admitted).await?;
@@ -154,13 +154,13 @@ impl QueryHistory {
             Some(Subject::Record(id)) => !redaction.sees(id).await?,
             _ => false,
         };
-        let mut among = logs.within(wanted.from, wanted.to).await?;
+        let mut ranges = logs.within(wanted.from, wanted.to).await?;
         // A log that was added since the first page has nothing older than that page.
         if let Some(before) = if is_hidden { Some(Vec::new()) } else { before } {
-            among = among.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
+            ranges = ranges.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
         }
         let ways = wanted.ways(self);
-        let reading = logs.read(&ways, among, Order::NewestFirst);
+        let reading = logs.read(&ways, ranges, Order::NewestFirst);
         let Page { queries, next } = self.newest_queries(reading, &wanted, size, &mut redaction).await?;
         let mut shown = Vec::new();
         let mut encounters = Vec::new();
@@ -189,12 +189,12 @@ impl QueryHistory {
         // An attempt that was repeated may have left its event twice.
         let (mut seen, terms) = (BTreeSet::new(), self.crossing_terms()?);
         loop {
-            let places = reading.places();
+            let positions = reading.places();
             let Some(MergedLeaf { index, stored, .. }) = reading.next().await? else {
                 return Ok(Page { queries, next: None });
             };
             if queries.len() == size || bytes > PAGE_BYTES_MAX || looked_at == QUERIES_LOOKED_AT_MAX {
-                return Ok(Page { queries, next: Some(places) });
+                return Ok(Page { queries, next: Some(positions) });
             }
             looked_at += 1;
             if let Some((encounter, query)) = self.query(index, &stored, wanted, &terms, redaction).await?
@@ -277,15 +277,15 @@ impl QueryHistory {
 
 /// Encodes log positions for a page token. The tokens of different lists are told apart by their length, so commas are
 /// added: two positions would otherwise be as long as a record id.
-pub(super) fn bytes_of(places: &[u64]) -> Vec<u8> {
-    places.iter().map(|place| place.to_be_bytes()).collect::<Vec<_>>().join(&b',')
+pub(super) fn bytes_of(positions: &[u64]) -> Vec<u8> {
+    positions.iter().map(|position| position.to_be_bytes()).collect::<Vec<_>>().join(&b',')
 }
 
 /// Reads what [`bytes_of`] writes.
-pub(super) fn places_of(bytes: &[u8]) -> Option<Vec<u64>> {
-    let place = |chunk: &[u8]| chunk.first_chunk().copied().map(u64::from_be_bytes);
-    let places: Vec<u64> = bytes.chunks(size_of::<u64>() + 1).map(place).collect::<Option<_>>()?;
-    (!places.is_empty() && bytes_of(&places) == bytes).then_some(places)
+pub(super) fn positions_of(bytes: &[u8]) -> Option<Vec<u64>> {
+    let position = |chunk: &[u8]| chunk.first_chunk().copied().map(u64::from_be_bytes);
+    let positions: Vec<u64> = bytes.chunks(size_of::<u64>() + 1).map(position).collect::<Option<_>>()?;
+    (!positions.is_empty() && bytes_of(&positions) == bytes).then_some(positions)
 }
 
 /// An event as a history row: the queries, and the advice that follows from its remaining grounds.
@@ -325,7 +325,7 @@ pub(super) fn record_of(header: &EventHeader, payload: &EventPayload) -> message
 }
 
 fn fill(traveller: &mut message::Traveller, field: &str, value: &str) {
-    let held = match field {
+    let target = match field {
         "mrz" => &mut traveller.mrz,
         "name" => &mut traveller.name,
         "birth_date" => &mut traveller.birth_date,
@@ -336,7 +336,7 @@ fn fill(traveller: &mut message::Traveller, field: &str, value: &str) {
         "redress_number" => &mut traveller.redress_number,
         _ => return,
     };
-    *held = value.to_string();
+    *target = value.to_string();
 }
 
 #[cfg(test)]
@@ -360,7 +360,7 @@ mod tests {
         EventHeader::new(EventKind::Inspect, RequestId([7; 16]), &caller, UnixMillis(1_800_000_000_000))
     }
 
-    fn asked() -> message::InspectRequest {
+    fn inspect_request() -> message::InspectRequest {
         let typed = message::Traveller { name: "Ann Lee".into(), birth_date: "1970".into(), ..Default::default() };
         let read =
             message::Traveller { document: "P1234567".into(), document_kind: "passport".into(), ..Default::default() };
@@ -370,18 +370,18 @@ mod tests {
 
     #[test]
     fn log_positions_round_trip_and_those_of_other_lists_are_rejected() {
-        for places in [vec![7], vec![u64::MAX, 0, 44]] {
-            assert_eq!(places_of(&bytes_of(&places)), Some(places));
+        for positions in [vec![7], vec![u64::MAX, 0, 44]] {
+            assert_eq!(positions_of(&bytes_of(&positions)), Some(positions));
         }
-        assert!([0, 9, 16, 24, 28].iter().all(|length| places_of(&vec![b','; *length]).is_none()));
+        assert!([0, 9, 16, 24, 28].iter().all(|length| positions_of(&vec![b','; *length]).is_none()));
     }
 
     #[test]
     fn a_history_row_has_the_query_and_the_advice_from_its_grounds() {
-        let mut payload = EventPayload { terms: asked().terms(), ..EventPayload::default() };
+        let mut payload = EventPayload { terms: inspect_request().terms(), ..EventPayload::default() };
         let of = |payload: &EventPayload| record_of(&header(), payload);
         let nothing = of(&payload);
-        assert_eq!((nothing.travellers, nothing.plate.as_str()), (asked().travellers, "TX:ABC1234"));
+        assert_eq!((nothing.travellers, nothing.plate.as_str()), (inspect_request().travellers, "TX:ABC1234"));
         assert_eq!((nothing.lane.as_str(), nothing.port.as_str(), nothing.referred), ("4", "2404", false));
 
         let record = model::base::ids::RecordId([3; 16]);
@@ -392,15 +392,15 @@ mod tests {
         // The view of a caller who may not see the lookout.
         payload.results.clear();
         payload.terms.retain(|term| term.field != GROUND);
-        assert_eq!(of(&payload), of(&EventPayload { terms: asked().terms(), ..EventPayload::default() }));
+        assert_eq!(of(&payload), of(&EventPayload { terms: inspect_request().terms(), ..EventPayload::default() }));
     }
 
     #[test]
     fn a_query_matches_by_visible_fields_and_a_lane_defaults_to_the_callers_port() {
-        let payload = EventPayload { terms: asked().terms(), ..EventPayload::default() };
-        let own = PortId::new("2404").expect("a code");
+        let payload = EventPayload { terms: inspect_request().terms(), ..EventPayload::default() };
+        let own_port = PortId::new("2404").expect("a code");
         let finds = |request: message::QueriesRequest| {
-            let (wanted, header) = (Wanted::of(&request, &own).expect("is valid"), header());
+            let (wanted, header) = (Wanted::of(&request, &own_port).expect("is valid"), header());
             wanted.matches_header(&header) && wanted.matches(&payload, UnixMillis(0), &record_of(&header, &payload))
         };
         let all = message::QueriesRequest::default;
@@ -416,7 +416,7 @@ mod tests {
         ] {
             assert_eq!(finds(request.clone()), expected, "{request:?}");
         }
-        let wrong = |request: message::QueriesRequest| Wanted::of(&request, &own).expect_err("is invalid").field;
+        let wrong = |request: message::QueriesRequest| Wanted::of(&request, &own_port).expect_err("is invalid").field;
         assert_eq!(wrong(message::QueriesRequest { document: " - ".into(), ..all() }), "document");
         assert_eq!(wrong(message::QueriesRequest { plate: "-".into(), ..all() }), "plate");
         assert_eq!(wrong(message::QueriesRequest { officer: "a b".into(), ..all() }), "officer");

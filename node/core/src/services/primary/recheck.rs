@@ -51,15 +51,15 @@ impl AuditedAnswer<'_> {
 impl Inspector {
     /// The flags that an inspection lacked, but would have raised at its time if it could have read all records of
     /// level 1.
-    pub async fn missed_history(&self, given: &AuditedAnswer<'_>) -> Result<MissedHistory, ApiError> {
-        let Some(party) = Party::of_event(given, &self.tables) else { return Ok(MissedHistory::default()) };
-        let recheck = Recheck { sees_enhanced_documents: given.term(HISTORY_CHECK) == Some(WITH_ENHANCED) };
-        let lane = &self.gate.admit_recheck(given.header, recheck, DEADLINE)?;
+    pub async fn missed_history(&self, audited: &AuditedAnswer<'_>) -> Result<MissedHistory, ApiError> {
+        let Some(party) = Party::of_event(audited, &self.tables) else { return Ok(MissedHistory::default()) };
+        let recheck = Recheck { sees_enhanced_documents: audited.term(HISTORY_CHECK) == Some(WITH_ENHANCED) };
+        let lane = &self.gate.admit_recheck(audited.header, recheck, DEADLINE)?;
         let reach = self.shards.reach(lane, DEADLINE)?;
         let mut round = Box::pin(self.rounds.read(lane, reach, &party, false)).await;
         // Leave out this encounter's own crossings: another node's clock may have dated them before the inspection.
         round.crossings.iter_mut().flatten().for_each(|all| all.retain(|seen| seen.crossing.encounter != lane.request));
-        let direction = given.term("direction").and_then(Direction::from_code).unwrap_or(Direction::Inbound);
+        let direction = audited.term("direction").and_then(Direction::from_code).unwrap_or(Direction::Inbound);
         let inspection = Inspection {
             admitted: lane,
             stage: Stage::Recheck,
@@ -71,18 +71,18 @@ impl Inspector {
         };
         let (report, _) = Box::pin(self.checks.run(&inspection)).await;
 
-        let (shown, mut flags) = (Flags::from_terms(&given.payload.terms).raised, Vec::new());
-        for &(whom, flag) in &report.flags.raised {
-            if !report.gaps.contains(&Gap::Flagged(flag)) && is_news(whom, flag, &shown) {
-                flags.extend(whom.checked_sub(1).map(|place| (place, flag)));
+        let (shown, mut flags) = (Flags::from_terms(&audited.payload.terms).raised, Vec::new());
+        for &(position, flag) in &report.flags.raised {
+            if !report.gaps.contains(&Gap::Flagged(flag)) && is_new_finding(position, flag, &shown) {
+                flags.extend(position.checked_sub(1).map(|traveller_index| (traveller_index, flag)));
             }
         }
         Ok(MissedHistory { flags, has_gap: report.needs_recheck() || report.gaps.contains(&Gap::Document) })
     }
 
     /// The queries of an inspection: each traveller, then the vehicle.
-    pub fn lane_queries_of(&self, given: &AuditedAnswer<'_>) -> Option<Vec<QueryInput>> {
-        let Party { travellers, vehicle, .. } = Party::of_event(given, &self.tables)?;
+    pub fn lane_queries_of(&self, audited: &AuditedAnswer<'_>) -> Option<Vec<QueryInput>> {
+        let Party { travellers, vehicle, .. } = Party::of_event(audited, &self.tables)?;
         Some(travellers.into_iter().chain(vehicle).collect())
     }
 
@@ -90,21 +90,21 @@ impl Inspector {
     /// status. An issuer record that the lane could not read also counts if it had expired or names another holder.
     pub async fn reported_since(
         &self,
-        given: &AuditedAnswer<'_>,
+        audited: &AuditedAnswer<'_>,
         visibility: &Visibility,
     ) -> Result<Vec<(u16, String)>, ApiError> {
-        let Some((kept, Party { travellers, .. })) =
-            given.payload.inspected.as_ref().zip(Party::of_event(given, &self.tables))
+        let Some((rows, Party { travellers, .. })) =
+            audited.payload.inspected.as_ref().zip(Party::of_event(audited, &self.tables))
         else {
             return Ok(Vec::new());
         };
         let mut reported = Vec::new();
-        let saw_enhanced = given.payload.terms.iter().any(|it| it.field == ISSUER_CHECK && it.value == WITH_ENHANCED);
-        for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
-            let then = standing_of(kept)?.unwrap_or_default();
+        let saw_enhanced = audited.payload.terms.iter().any(|it| it.field == ISSUER_CHECK && it.value == WITH_ENHANCED);
+        for ((traveller_index, traveller), row) in (0..).zip(travellers).zip(rows) {
+            let at_lane = standing_of(row)?.unwrap_or_default();
             // For a document restricted to primary, reveal no more than that lane saw (R19).
-            let with_enhanced = saw_enhanced || !then.kind.is_empty();
-            if is_reported(&then) {
+            let with_enhanced = saw_enhanced || !at_lane.kind.is_empty();
+            if is_reported(&at_lane) {
                 continue;
             }
             let mut finding = None;
@@ -113,9 +113,9 @@ impl Inspector {
                     .checks
                     .documents
                     .lookup
-                    .document_standing_now(visibility, with_enhanced, shown, UnixMillis(given.header.at_ms))
+                    .document_standing_now(visibility, with_enhanced, shown, UnixMillis(audited.header.at_ms))
                     .await?;
-                let was_unchecked = index == 0 && then.state == ISSUER_UNCHECKED;
+                let was_unchecked = index == 0 && at_lane.state == ISSUER_UNCHECKED;
                 if is_reported(&now) {
                     finding = Some(now.state);
                     break;
@@ -130,16 +130,16 @@ impl Inspector {
                     [StandingState::Lost.code(), StandingState::Revoked.code()].contains(&state.as_str())
                 });
             }
-            reported.extend(finding.map(|state| (place, state)));
+            reported.extend(finding.map(|state| (traveller_index, state)));
         }
         Ok(reported)
     }
 }
 
-fn is_news(whom: u16, flag: Flag, shown: &BTreeSet<(u16, Flag)>) -> bool {
+fn is_new_finding(position: u16, flag: Flag, shown: &BTreeSet<(u16, Flag)>) -> bool {
     // If the lane showed an open overstay and a later crossing has ended it, the flags that now describe that same stay
     // are not new.
     let has_ended =
-        matches!(flag, Flag::EarlierOverstay | Flag::UnendedStay) && shown.contains(&(whom, Flag::OpenOverstay));
-    !has_ended && !shown.contains(&(whom, flag))
+        matches!(flag, Flag::EarlierOverstay | Flag::UnendedStay) && shown.contains(&(position, Flag::OpenOverstay));
+    !has_ended && !shown.contains(&(position, flag))
 }

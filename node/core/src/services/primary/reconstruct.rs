@@ -37,26 +37,26 @@ impl LookedUp {
     /// match, a second row for each member follows. After them each meeting has a row, with the member's position and
     /// the entry's version and id. Its place and note are not kept, because they must not outlive the entry. The rows
     /// of [`Evidence`] come last.
-    pub(super) fn all_kept(party: &[Self]) -> Vec<Inspected> {
-        let mut kept = Vec::from_iter(party.iter().map(Self::kept));
+    pub(super) fn to_audit_rows(party: &[Self]) -> Vec<Inspected> {
+        let mut rows = Vec::from_iter(party.iter().map(Self::to_audit_row));
         if party.iter().any(|found| found.manifest.is_some()) {
             let matches = party.iter().map(|found| found.manifest.as_ref().map(Message::encode_to_vec));
-            kept.extend(matches.map(|standing| Inspected { hits: 0, standing, crossings: Vec::new() }));
+            rows.extend(matches.map(|standing| Inspected { hits: 0, standing, crossings: Vec::new() }));
         }
         for (member, found) in party.iter().enumerate() {
             for meeting in &found.meetings {
-                kept.push(Inspected {
+                rows.push(Inspected {
                     hits: member,
                     standing: Some(meeting.version.to_be_bytes().to_vec()),
                     crossings: vec![meeting.entry],
                 });
             }
         }
-        kept.extend(party.iter().enumerate().filter_map(|(member, found)| found.evidence.kept(member)));
-        kept
+        rows.extend(party.iter().enumerate().filter_map(|(member, found)| found.evidence.to_audit_row(member)));
+        rows
     }
 
-    fn kept(&self) -> Inspected {
+    fn to_audit_row(&self) -> Inspected {
         Inspected {
             hits: self.hits.len(),
             standing: self.standing.as_ref().map(Message::encode_to_vec),
@@ -100,9 +100,9 @@ impl InspectionRebuilder {
     pub(crate) async fn rebuild_inspection(
         &self,
         reader: &Admitted,
-        given: &AuditedAnswer<'_>,
+        audited: &AuditedAnswer<'_>,
     ) -> Result<RebuiltAnswer, ApiError> {
-        let AuditedAnswer { header, payload } = given;
+        let AuditedAnswer { header, payload } = audited;
         self.shards.current(reader).await?;
         let mut shown = EventPayload::clone(payload);
         self.redactor.redaction(reader).redact(header, &mut shown).await?;
@@ -110,39 +110,39 @@ impl InspectionRebuilder {
             return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
         }
         let version = payload.policies.unwrap_or_default();
-        let (Some(party), Some(kept), Some(policies)) = (
-            Party::of_event(given, &self.tables),
+        let (Some(party), Some(inspected), Some(policies)) = (
+            Party::of_event(audited, &self.tables),
             &payload.inspected,
             self.searcher.policies_of_event(reader, version).await?,
         ) else {
             return Ok(RebuiltAnswer::nothing(INCOMPLETE));
         };
-        let (kept, evidence) = Evidence::split(kept);
+        let (inspected, evidence) = Evidence::split(inspected);
         let (mut looked_up, mut results) = (Vec::new(), payload.results.iter().cloned());
-        let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
-        for (query, (input, kept)) in party.all().zip(kept).enumerate() {
-            let question = Arc::new(
+        let rules = audited.rules(policies.clone(), Purpose::new(PRIMARY)?);
+        for (query, (input, inspected)) in party.all().zip(inspected).enumerate() {
+            let screening = Arc::new(
                 input
                     .screening_query(UnixMillis(header.at_ms), &rules, &reader.visibility, &self.tables)
                     .with_possible(),
             );
-            let own: Vec<ResultRef> = results.by_ref().take(kept.hits).collect();
-            let hits = self.searcher.recompute_hits(reader, question, &own).await?.hits;
-            let in_part = |hit: &Hit| own.iter().any(|result| result.minimal && result.id == hit.id.0);
-            let hits = hits.into_iter().map(|hit| if in_part(&hit) { on_primary(hit) } else { hit }).collect();
-            let Some(mut of_one) = self.rebuild_lookups(reader, kept, UnixMillis(header.at_ms), hits).await? else {
+            let member_results: Vec<ResultRef> = results.by_ref().take(inspected.hits).collect();
+            let hits = self.searcher.recompute_hits(reader, screening, &member_results).await?.hits;
+            let was_minimal = |hit: &Hit| member_results.iter().any(|result| result.minimal && result.id == hit.id.0);
+            let hits = hits.into_iter().map(|hit| if was_minimal(&hit) { on_primary(hit) } else { hit }).collect();
+            let Some(mut of_member) = self.rebuild_lookups(reader, inspected, UnixMillis(header.at_ms), hits).await? else {
                 return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
             };
-            of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
-            looked_up.push(of_one);
+            of_member.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
+            looked_up.push(of_member);
         }
         let (members, mut entries) = (looked_up.len(), Vec::<RecordId>::new());
-        let matches = kept.iter().skip(members);
-        for (found, kept) in looked_up.iter_mut().zip(matches) {
-            found.manifest = kept.standing.as_deref().and_then(|bytes| message::ManifestMatch::decode(bytes).ok());
+        let matches = inspected.iter().skip(members);
+        for (found, inspected) in looked_up.iter_mut().zip(matches) {
+            found.manifest = inspected.standing.as_deref().and_then(|bytes| message::ManifestMatch::decode(bytes).ok());
             entries.extend(found.manifest.as_ref().and_then(|it| it.passenger.parse::<RecordId>().ok()));
         }
-        for Inspected { hits: member, standing, crossings } in kept.iter().skip(2 * members) {
+        for Inspected { hits: member, standing, crossings } in inspected.iter().skip(2 * members) {
             let stored = standing.as_deref().and_then(|bytes| <[u8; 8]>::try_from(bytes).ok());
             let (Some(found), Some(stored), Some(&entry)) = (looked_up.get_mut(*member), stored, crossings.first())
             else {
@@ -188,10 +188,10 @@ impl InspectionRebuilder {
         // Earlier releases answered without verdicts.
         let mut earlier = message::InspectResponse { verdict: None, ..answer.clone() };
         earlier.travellers.iter_mut().for_each(|traveller| traveller.verdict = None);
-        if given.is(&mut earlier) {
+        if audited.is(&mut earlier) {
             answer = earlier;
         }
-        let compared = match given.is(&mut answer) {
+        let compared = match audited.is(&mut answer) {
             true => Comparison::Same,
             false => Comparison::Different("its records were altered, or scored or worded by another version".into()),
         };
@@ -207,9 +207,9 @@ impl InspectionRebuilder {
     pub(crate) async fn rebuild_document_status(
         &self,
         reader: &Admitted,
-        kept: &Inspected,
+        inspected: &Inspected,
     ) -> Result<Option<message::DocumentStanding>, ApiError> {
-        let standing = standing_of(kept)?;
+        let standing = standing_of(inspected)?;
         // `kind` is set only if the document has an issuer's record. Without one there is nothing to hide.
         let is_seen =
             match standing.as_ref().filter(|standing| !standing.kind.is_empty()).map(|standing| standing.id.parse()) {
@@ -225,12 +225,12 @@ impl InspectionRebuilder {
     async fn rebuild_lookups(
         &self,
         reader: &Admitted,
-        kept: &Inspected,
+        inspected: &Inspected,
         at: UnixMillis,
         hits: Vec<Hit>,
     ) -> Result<Option<LookedUp>, ApiError> {
-        let (standing, ids) = (self.rebuild_document_status(reader, kept).await?, &kept.crossings);
-        let is_seen = standing.is_some() == kept.standing.is_some();
+        let (standing, ids) = (self.rebuild_document_status(reader, inspected).await?, &inspected.crossings);
+        let is_seen = standing.is_some() == inspected.standing.is_some();
         let (with_enhanced, mut crossings) = (self.crossings.sees_enhanced_documents(reader), Vec::new());
         for id in ids {
             let both = self
@@ -249,7 +249,7 @@ impl InspectionRebuilder {
     }
 }
 
-pub(super) fn standing_of(kept: &Inspected) -> Result<Option<message::DocumentStanding>, ApiError> {
-    let standing = kept.standing.as_deref().map(message::DocumentStanding::decode).transpose();
+pub(super) fn standing_of(inspected: &Inspected) -> Result<Option<message::DocumentStanding>, ApiError> {
+    let standing = inspected.standing.as_deref().map(message::DocumentStanding::decode).transpose();
     standing.map_err(|error| ApiError::Internal(format!("an event's document: {error}")))
 }

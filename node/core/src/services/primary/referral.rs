@@ -79,8 +79,8 @@ fn with_scans(reason: &str, codes: &[String]) -> String {
 /// A case's new reason, preceded by the traveller's own scan findings that only the earlier reason has. A later
 /// screening may be unable to read those findings.
 fn keeping_scans(earlier: &str, reason: &str) -> String {
-    let own = |text: &str| Vec::from_iter(text.split("; ").take_while(|it| !is_about_companion(it)).map(String::from));
-    let (mut lines, current) = (own(earlier), own(reason));
+    let own_parts = |text: &str| Vec::from_iter(text.split("; ").take_while(|it| !is_about_companion(it)).map(String::from));
+    let (mut lines, current) = (own_parts(earlier), own_parts(reason));
     lines.retain(|line| {
         !current.contains(line)
             && Flag::ALL.iter().any(|it| it.is_from_scan() && it.state() == State::Refer && it.line() == line.as_str())
@@ -146,19 +146,19 @@ impl PartyFindings {
         }
     }
 
-    /// Adds these findings to the inspection of the traveller at position `own`, with at most `room` partner hits.
+    /// Adds these findings to the inspection of the traveller at position `position`, with at most `room` partner hits.
     /// Matches and warnings are only ever added. Returns whether a new partner hit awaits a decision.
-    pub fn add_to(&self, file: &mut CaseFile, own: usize, room: usize) -> Result<bool, Invalid> {
+    pub fn add_to(&self, file: &mut CaseFile, position: usize, room: usize) -> Result<bool, Invalid> {
         let known = file.case.matches.len();
-        for (_, found) in self.matches.iter().filter(|(at, found)| found.vehicle || *at == own) {
+        for (_, found) in self.matches.iter().filter(|(at, found)| found.vehicle || *at == position) {
             file.case.link(found.clone())?;
         }
-        let hits = self.partner_hits.iter().filter(|(at, hit)| hit.vehicle || *at == own).map(|(_, hit)| hit.clone());
+        let hits = self.partner_hits.iter().filter(|(at, hit)| hit.vehicle || *at == position).map(|(_, hit)| hit.clone());
         let has_partner_hit = file.add_partner_answers(hits.collect(), self.unchecked.clone(), room);
         let has_new_hit = has_partner_hit || file.case.matches.len() > known;
         if let Details::Secondary(inspection) = &mut file.case.details {
             let earlier = inspection.reason.clone();
-            inspection.add_concerns((own, &self.travellers), &self.vehicle, has_new_hit);
+            inspection.add_concerns((position, &self.travellers), &self.vehicle, has_new_hit);
             // Partners' answers alone do not replace a reason that came from screening the lookouts.
             if !self.is_screened && !["", DISCRETION].contains(&earlier.as_str()) && inspection.reason != earlier {
                 let is_included = earlier.contains(&inspection.reason);
@@ -166,7 +166,7 @@ impl PartyFindings {
                     if is_included { earlier.clone() } else { format!("{earlier}; {}", inspection.reason) };
             }
             inspection.reason = keeping_scans(&earlier, &inspection.reason);
-            add_exams(&mut inspection.exams, self.exams.get(own).map(Vec::as_slice).unwrap_or_default());
+            add_exams(&mut inspection.exams, self.exams.get(position).map(Vec::as_slice).unwrap_or_default());
             inspection.screening_incomplete = self.incomplete.unwrap_or(inspection.screening_incomplete);
         }
         Ok(has_partner_hit)
@@ -235,11 +235,11 @@ impl Inspector {
         let (findings, stores_annexes) = (self.screen_referred(admitted, &party).await, self.stores_annexes()?);
         for (id, case) in &mut annexed.decision.cases {
             let Details::Secondary(inspection) = &case.details else { continue };
-            let own = usize::from(inspection.crossing.place.saturating_sub(1));
+            let position = usize::from(inspection.crossing.place.saturating_sub(1));
             let mut file = CaseFile::new(case.clone(), Annex::default());
             // Limit the partner hits, because the whole decision must fit one log entry. The rest are added when an
             // officer takes up the inspection.
-            findings.add_to(&mut file, own, PARTNER_HITS_MAX.div_ceil(referred))?;
+            findings.add_to(&mut file, position, PARTNER_HITS_MAX.div_ceil(referred))?;
             *case = file.case;
             annexed.annexes.extend(stores_annexes.then_some((*id, file.annex)));
         }

@@ -251,11 +251,11 @@ impl RoundReader {
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
         let mut lists = Vec::new();
-        let mut sought = Vec::from_iter(all.iter().map(|wanted| (wanted, None)));
+        let mut criteria = Vec::from_iter(all.iter().map(|wanted| (wanted, None)));
         for (input, person) in party.all().zip(&people) {
-            sought.extend(person.as_ref().map(|person| (person, person_of(&input.presented).family_way())));
+            criteria.extend(person.as_ref().map(|person| (person, person_of(&input.presented).family_way())));
         }
-        for (wanted, family) in sought {
+        for (wanted, family) in criteria {
             let ways = BTreeSet::from_iter(wanted.ways().into_iter().chain(family).filter(|_| has_crossings));
             let tokens = ways.iter().map(|way| ring.crossing(way)).collect();
             lists.push(List {
@@ -276,11 +276,11 @@ impl RoundReader {
         }
         let (manifests, mut stays, mut has_stay_list) = (lists.len(), Vec::new(), Vec::new());
         let has_level = self.pointers.has_level();
-        for (place, input) in party.travellers.iter().enumerate() {
+        for (index, input) in party.travellers.iter().enumerate() {
             let list = has_level.then(|| self.stays.lane_list(admitted, &input.presented)).flatten();
             has_stay_list.push(list.is_some());
             lists.extend(list);
-            stays.push(StayRows { visa: party.visas.get(place).cloned().flatten(), ..StayRows::default() });
+            stays.push(StayRows { visa: party.visas.get(index).cloned().flatten(), ..StayRows::default() });
         }
         let mut numbers = numbers_of(party.presented());
         numbers.extend(party.visas.iter().flatten().map(|visa| visa.number.as_str()));
@@ -380,8 +380,8 @@ impl RoundReader {
                 return Ok(());
             }
             limit = (2 * limit).min(FURTHER_MAX);
-            let further = List { after: listed.continues_after, limit, ..list.clone() };
-            listed = self.read_on(reader, &round.reach, further).await?;
+            let next_page = List { after: listed.continues_after, limit, ..list.clone() };
+            listed = self.read_on(reader, &round.reach, next_page).await?;
         }
     }
 
@@ -412,13 +412,13 @@ impl RoundReader {
         // A list that did not fit beside the party's others is read again from its start.
         let (mut records, mut next) =
             if start.is_unknown { (Vec::new(), list.after) } else { (start.records, start.continues_after) };
-        let rest = |next: Option<Timed>| next.filter(|place| may_be_current(place.at, reader.admitted.at));
+        let rest = |next: Option<Timed>| next.filter(|position| may_be_current(position.at, reader.admitted.at));
         for _ in 0..FURTHER_ROUNDS_MAX {
             let after @ Some(_) = rest(next) else { break };
             match self.read_on(reader, reach, List { after, limit: FURTHER_READ, ..list.clone() }).await {
-                Ok(further) if !further.is_unknown => {
-                    records.extend(further.records);
-                    next = further.continues_after;
+                Ok(next_page) if !next_page.is_unknown => {
+                    records.extend(next_page.records);
+                    next = next_page.continues_after;
                 }
                 _ => break,
             }

@@ -136,15 +136,15 @@ impl Scan {
         let mut stray: Option<Invalid> = None;
         for (index, read) in scans.into_iter().enumerate() {
             let field = || format!("scans[{index}].traveller");
-            let (place, count) = (read.traveller as usize, all.len());
-            let Some(at) = place.checked_sub(1).filter(|at| *at < count) else {
+            let (position, count) = (read.traveller as usize, all.len());
+            let Some(at) = position.checked_sub(1).filter(|at| *at < count) else {
                 stray.get_or_insert_with(|| {
-                    Invalid::new(field(), format!("is {place}, but the party has {count} travellers, counted from 1"))
+                    Invalid::new(field(), format!("is {position}, but the party has {count} travellers, counted from 1"))
                 });
                 continue;
             };
             if all[at].read.traveller != 0 {
-                all[at].left_out.get_or_insert_with(|| format!("{}: is {place}, which already has a scan", field()));
+                all[at].left_out.get_or_insert_with(|| format!("{}: is {position}, which already has a scan", field()));
                 continue;
             }
             let traveller = &mut travellers[at];

@@ -108,8 +108,8 @@ impl RecordReader {
         if token.is_empty() {
             return Ok(None);
         }
-        let place = self.records.place_of(token).and_then(|place| place.try_into().ok());
-        Ok(Some(RecordId(place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)))
+        let position = self.records.place_of(token).and_then(|position| position.try_into().ok());
+        Ok(Some(RecordId(position.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)))
     }
 
     /// A page of a list and the next page token, which is empty at the end.
@@ -145,8 +145,8 @@ impl RecordReader {
             looked_at += page.len().max(1);
             for record in page {
                 let length = record.sealed.ciphertext.len();
-                let opened = walk.shows(&record).then(|| admitted.visibility.admit(Hidden::new(record)));
-                let Some(Ok(record)) = opened else { continue };
+                let visible = walk.shows(&record).then(|| admitted.visibility.admit(Hidden::new(record)));
+                let Some(Ok(record)) = visible else { continue };
                 if shown.len() >= size || !shown.is_empty() && bytes + length > PAGE_BYTES_MAX {
                     let last = shown.last().map(|last| last.get().header.id);
                     return Ok((shown, last));
@@ -220,8 +220,8 @@ impl RecordReader {
 }
 
 /// A lookout, if there is one and the caller sees it: see [`require_visible_as`].
-pub fn require_visible(cut: &Visibility, record: Option<StoredRecord>) -> Result<Visible<StoredRecord>, ApiError> {
-    require_visible_as(cut, RecordKind::Lookout, record)
+pub fn require_visible(visibility: &Visibility, record: Option<StoredRecord>) -> Result<Visible<StoredRecord>, ApiError> {
+    require_visible_as(visibility, RecordKind::Lookout, record)
 }
 
 /// A copy of the request whose audit event also names these records as shown. They count neither towards the quota nor

@@ -90,12 +90,12 @@ impl<'a> Codes<'a> {
     fn table(&mut self, name: TableName) -> Result<&Table, ApiError> {
         let table = match self.tables.entry(name) {
             btree_map::Entry::Occupied(known) => known.into_mut(),
-            btree_map::Entry::Vacant(place) => {
+            btree_map::Entry::Vacant(vacant) => {
                 let directory = self.groups.get(GroupId::Directory)?;
                 let decode = |state: State<'_>| {
                     state.table(name).map(|table| table.map_or_else(|| built_in(name), Table::with_special_outcomes))
                 };
-                place.insert(match self.shared.and_then(|shared| shared.0.get(&name)) {
+                vacant.insert(match self.shared.and_then(|shared| shared.0.get(&name)) {
                     Some(shared) => shared.read(directory, &REFERENCE.key(&name), decode)?,
                     None => Arc::new(directory.read(decode)?),
                 })

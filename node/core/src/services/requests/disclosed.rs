@@ -1,5 +1,6 @@
 //! The accounting of disclosures (R25). Entries are derived from the records that an answer's audit event names, so new
-//! kinds of answers are covered automatically. Showing only what every lane sees is not a disclosure.
+//! kinds of answers are covered automatically. Showing a hit only in the minimal form, which needs no grant, is not a
+//! disclosure.
 
 use std::collections::BTreeMap;
 

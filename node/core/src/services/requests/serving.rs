@@ -39,7 +39,7 @@ struct Limit {
 }
 
 struct HeldPermit {
-    place: Permit,
+    permit_guard: Permit,
     /// When the work began. Set only if the answer is delayed to a multiple of `TICK` after that, to hide how long the
     /// work took.
     ticks_from: Option<Instant>,
@@ -95,21 +95,21 @@ impl Requests {
         mut admitted: Box<Admitted>,
     ) -> Result<Box<Serving<'a>>, ApiError> {
         let call = counted.call;
-        let place = match self.admission.enter(call.need, &admitted).instrument(debug_span!("admission")).await {
-            Ok(place) => place,
+        let permit_guard = match self.admission.enter(call.need, &admitted).instrument(debug_span!("admission")).await {
+            Ok(permit_guard) => permit_guard,
             Err(error) => return Err(counted.failed(Box::pin(self.refused(call, &admitted, error)).await)),
         };
-        admitted.hold(&place);
-        let leaves_at_ticks = self.gate.authority().is_some()
+        admitted.hold(&permit_guard);
+        let pads_latency = self.gate.authority().is_some()
             && call.need.function(&admitted.caller.purpose) == Some(Function::SubjectQuery);
-        if leaves_at_ticks {
+        if pads_latency {
             // Extend a short deadline. Otherwise a caller could learn how long the work took from whether it timed out.
             *admitted = admitted.with_deadline(admitted.left().unwrap_or_default().max(PADDED_DEADLINE_MIN));
         }
         self.begin_attempt(
             counted,
             admitted,
-            Some(HeldPermit { place, ticks_from: leaves_at_ticks.then(Instant::now) }),
+            Some(HeldPermit { permit_guard, ticks_from: pads_latency.then(Instant::now) }),
         )
         .await
     }
@@ -182,11 +182,11 @@ impl<'a> Serving<'a> {
     fn succeed(mut self: Box<Self>) -> BoxFuture<'a, ()> {
         self.attempt.ended = true;
         Box::pin(async move {
-            if let Some(HeldPermit { place, ticks_from }) = self.permit {
+            if let Some(HeldPermit { permit_guard, ticks_from }) = self.permit {
                 if self.counted.call.need.is_query() && !self.counted.call.is_about_faces() {
-                    place.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
+                    permit_guard.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
                 }
-                drop(place);
+                drop(permit_guard);
                 next_tick(ticks_from).await;
             }
             self.counted.succeeded();

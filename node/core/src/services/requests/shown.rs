@@ -69,17 +69,17 @@ impl Requests {
         self.spending.charge(&charged, &marks, || self.spent_event(admitted, charged.way), admitted).await
     }
 
-    /// The hits as a lane officer may see them. Records over the quota are reduced to what every lane sees, possible
-    /// matches before hits.
+    /// The hits as a lane officer may see them. Records over the quota are reduced to the minimal form, which needs no
+    /// grant. Possible matches are reduced before hits are.
     pub(crate) fn charge_hits(&self, admitted: &Admitted, hits: Vec<Hit>) -> Result<Vec<Hit>, ApiError> {
         let charged = Charged::of(admitted).filter(|charged| charged.way == Way::Lane);
-        let mut whole = Vec::from_iter(hits.iter().filter(|hit| !hit.minimal && charged.is_some()));
-        let Some(charged) = charged.filter(|_| !whole.is_empty()) else { return Ok(hits) };
-        whole.sort_by_key(|hit| hit.is_possible());
+        let mut in_full = Vec::from_iter(hits.iter().filter(|hit| !hit.minimal && charged.is_some()));
+        let Some(charged) = charged.filter(|_| !in_full.is_empty()) else { return Ok(hits) };
+        in_full.sort_by_key(|hit| hit.is_possible());
         let ring = self.records.keys().ring();
-        let whole = Vec::from_iter(whole.into_iter().map(|hit| ring.shown(hit.id)));
+        let in_full = Vec::from_iter(in_full.into_iter().map(|hit| ring.shown(hit.id)));
         let event = || self.spent_event(admitted, charged.way);
-        let over_quota = self.spending.over_quota_at_lane(&charged, &whole, event, admitted.at)?;
+        let over_quota = self.spending.over_quota_at_lane(&charged, &in_full, event, admitted.at)?;
         if over_quota.is_empty() {
             return Ok(hits);
         }

@@ -88,10 +88,10 @@ impl Batch {
         question: message::ScreenPersonRequest,
     ) -> Result<Released<message::ScreenResponse>, ApiError> {
         let (service, queued) = (&self.service, self.queued.acquire().await);
-        let place = service.admission.turn(&self.admitted).await;
+        let permit = service.admission.turn(&self.admitted).await;
         drop(queued);
         let mut admitted = self.admitted.renewed(Duration::from_millis(DEADLINE_DEFAULT_MS));
-        admitted.hold(&place);
+        admitted.hold(&permit);
         admitted.request = service.gate.request_id();
         admitted.at = service.gate.now();
         admitted.terms = question.terms();

@@ -63,8 +63,8 @@ impl Calibrator {
         let current = list_size.unwrap_or_default();
         // An index that is being rebuilt counts too few lookouts, so a smaller size is accepted only if all indexes are
         // complete.
-        let is_sure = |wanted: &_| *wanted > current || (is_indexed && self.health.ready());
-        let Some(list_size) = current.adjusted(lookouts).filter(is_sure) else { return Ok(()) };
+        let is_reliable = |wanted: &_| *wanted > current || (is_indexed && self.health.ready());
+        let Some(list_size) = current.adjusted(lookouts).filter(is_reliable) else { return Ok(()) };
         let version = policies.version + 1;
         let command = of_the_cluster(Command::Calibrate(Calibrate { version, list_size }));
         if let Outcome::Refused(refusal) = directory.propose(&command, DEADLINE).await? {

@@ -59,7 +59,7 @@ impl ScreeningService {
             let input = QueryInput::read_entity(&request, at, &tables)?.with_particulars(&particulars, &tables)?;
             Ok::<_, Invalid>((Arc::new(input.for_screen(at, &own_rules, &visibility, &tables)), input))
         };
-        let (permit, (questions, input)) = if is_long {
+        let (permit, (queries, input)) = if is_long {
             let parked = admitted.park();
             let permit = self.searches.enter_long(admitted.left()? / 2).await?;
             drop(parked);
@@ -70,7 +70,7 @@ impl ScreeningService {
         } else {
             (None, prepare()?)
         };
-        let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
+        let answered = self.searcher.search(admitted, &queries, input.freshness).await?;
         drop(permit);
         self.answer_screen((SCREEN.kind, admitted), (&input, &rules), answered, None, wrap).await
     }

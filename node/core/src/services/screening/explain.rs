@@ -36,8 +36,8 @@ impl ScreeningService {
         request: message::ExplainRequest,
     ) -> Result<Released<ExplainResponse>, ApiError> {
         let id: RecordId = request.record.parse().map_err(|error: Invalid| Invalid::new("record", error.reason))?;
-        let asked = request.question.ok_or_else(|| Invalid::new("question", "is missing".into()))?;
-        let input = QueryInput::read(&asked, admitted.at, &self.tables)?.strict()?;
+        let screen = request.question.ok_or_else(|| Invalid::new("question", "is missing".into()))?;
+        let input = QueryInput::read(&screen, admitted.at, &self.tables)?.strict()?;
         let question = input.screening_query(
             admitted.at,
             &self.searcher.rules(admitted.caller.purpose.clone())?,
@@ -46,17 +46,17 @@ impl ScreeningService {
         );
         let (limit, freshness) = (question.limit, input.freshness);
         let policy_version = question.policy_version();
-        let asked = Arc::new(vec![question]);
-        let found = self.compare_with_record(admitted, id, &asked).await?;
+        let queries = Arc::new(vec![question]);
+        let found = self.compare_with_record(admitted, id, &queries).await?;
         let RecordExplained { group, version, name, in_force, indexed, applied, threshold, explained } = found;
-        let own = Position { group: group.to_string(), applied };
+        let record_position = Position { group: group.to_string(), applied };
         let (mut outcome, mut reason, mut rank) = (explained.outcome, explained.reason, 0);
-        let (mut positions, mut age, mut mark) = (vec![own], Duration::ZERO, None);
+        let (mut positions, mut age, mut mark) = (vec![record_position], Duration::ZERO, None);
         if !in_force {
             outcome = Outcome::NotInForce;
             reason = format!("the record is not in force any more; if it were: {reason}");
         } else if outcome == Outcome::Found {
-            let all = self.searcher.search(admitted, &asked, freshness).await?;
+            let all = self.searcher.search(admitted, &queries, freshness).await?;
             let ranking = self.ranking(id, &all, limit)?;
             rank = ranking.rank;
             mark = all.hits.iter().flatten().find(|hit| hit.id == id).and_then(|hit| hit.overridden.clone());
@@ -103,14 +103,14 @@ impl ScreeningService {
         &self,
         admitted: &Admitted,
         id: RecordId,
-        asked: &Arc<Vec<ScreeningQuery>>,
+        queries: &Arc<Vec<ScreeningQuery>>,
     ) -> Result<RecordExplained, ApiError> {
         let share = self.groups.linearize_slot(id.slot(), admitted.left()?).await?;
-        let place = self.searches.enter(admitted.left()?).await?;
-        let (replica, asked) = (self.replicas.get(share.id())?, asked.clone());
+        let permit = self.searches.enter(admitted.left()?).await?;
+        let (replica, queries) = (self.replicas.get(share.id())?, queries.clone());
         let compare = move || {
-            let _place = place;
-            match asked.first() {
+            let _permit = permit;
+            match queries.first() {
                 Some(question) => replica.explain(&share, id, question),
                 None => Err(ApiError::Internal("an explanation without a query".into())),
             }

@@ -102,8 +102,8 @@ impl ScreeningService {
                 .screening_query(admitted.at, &Rules { policies, ..rules.clone() }, &admitted.visibility, &self.tables)
                 .auditing_denied())
         };
-        let questions = Arc::new(vec![question("first", first)?, question("second", second)?]);
-        let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
+        let queries = Arc::new(vec![question("first", first)?, question("second", second)?]);
+        let answered = self.searcher.search(admitted, &queries, input.freshness).await?;
         let as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
         let GroupResults { mut hits, shortened, positions, partial, denied, .. } = answered;
         let second = hits.pop().unwrap_or_default();

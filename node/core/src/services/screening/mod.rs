@@ -117,8 +117,8 @@ impl ScreeningService {
         let input = QueryInput::read(&request, admitted.at, &self.tables)?
             .with_particulars(&particulars.unwrap_or_default(), &self.tables)?;
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
-        let questions = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
-        let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
+        let queries = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
+        let answered = self.searcher.search(admitted, &queries, input.freshness).await?;
         self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), plain_response)
             .await
     }

@@ -146,12 +146,12 @@ impl Searcher {
         }
         let mut hits = vec![Vec::new(); queries.len()];
         let (mut positions, mut partial, mut age) = (Vec::new(), routing.whole().is_err(), Duration::ZERO);
-        let mut left_out = Vec::new();
+        let mut withheld = Vec::new();
         for answer in answers {
             match answer {
                 Ok((GroupHits { positions: searched, hits: found, denied, .. }, stale)) => {
                     age = age.max(stale);
-                    left_out.extend(denied);
+                    withheld.extend(denied);
                     hits.iter_mut().zip(found).for_each(|(hits, found)| hits.extend(found));
                     positions.extend(searched);
                 }
@@ -171,7 +171,7 @@ impl Searcher {
                 indexes.get_or_insert_default().push(at);
             }
         }
-        let denied = queries.iter().any(|query| query.audits_denied).then(|| Denied::of(left_out));
+        let denied = queries.iter().any(|query| query.audits_denied).then(|| Denied::of(withheld));
         Ok(GroupResults { hits, shortened, more_possible, positions, partial, age, denied })
     }
 
@@ -220,15 +220,15 @@ impl Searcher {
     ) -> Result<Vec<Result<(GroupHits, Duration), ApiError>>, ApiError> {
         let (mut answers, mut groups, mut age) = (Vec::new(), Vec::new(), Duration::ZERO);
         for share in routing.shares() {
-            let own = if freshness == Freshness::Local {
+            let staleness = if freshness == Freshness::Local {
                 let known = fresh.and_then(|fresh| fresh.age_of(routing, share));
                 known.map_or_else(|| self.shards.copy_age(admitted, share.group()), Ok)
             } else {
                 Ok(Duration::ZERO)
             };
-            match own.and_then(|own| Ok((own, self.replicas.get(share.id())?))) {
-                Ok((own, replica)) => {
-                    age = age.max(own);
+            match staleness.and_then(|staleness| Ok((staleness, self.replicas.get(share.id())?))) {
+                Ok((staleness, replica)) => {
+                    age = age.max(staleness);
                     groups.push((replica, share.clone()));
                 }
                 Err(error) => answers.push(Err(error.into())),
@@ -326,8 +326,8 @@ impl Searcher {
     pub fn list_gap(&self, admitted: &Admitted) -> Result<Option<ListGap>, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let operator = self.screening_agency.read(directory, |state| state.screening_agency())?;
-        let own = screening_profile::applies_at(admitted.caller.port.as_str()).then_some(&admitted.caller.agency);
-        let Some(agency) = Option::as_ref(&*operator).or(own) else { return Ok(None) };
+        let callers_agency = screening_profile::applies_at(admitted.caller.port.as_str()).then_some(&admitted.caller.agency);
+        let Some(agency) = Option::as_ref(&*operator).or(callers_agency) else { return Ok(None) };
         let sources = directory.read(|state| state.sources())?;
         Ok(ListGap::find(&sources, agency, admitted.at))
     }

@@ -40,15 +40,15 @@ impl Searcher {
             return Ok(all);
         }
         for share in self.shards.current(admitted).await?.shares().cloned().collect::<Vec<_>>() {
-            let own = results.iter().filter(|result| share.slots().contains(RecordId(result.id).slot()));
-            let (replica, results) = (self.replicas.get(share.id())?, own.cloned().collect::<Vec<_>>());
+            let in_group = results.iter().filter(|result| share.slots().contains(RecordId(result.id).slot()));
+            let (replica, results) = (self.replicas.get(share.id())?, in_group.cloned().collect::<Vec<_>>());
             if results.is_empty() {
                 continue;
             }
-            let place = self.searches.enter(admitted.left()?).await?;
+            let permit = self.searches.enter(admitted.left()?).await?;
             let (screening, until) = (screening.clone(), Instant::now() + admitted.left()? / 2);
             let built = self.work.run(move || {
-                let _place = place;
+                let _permit = permit;
                 replica.again(&share, &screening, &results, until)
             });
             let built = built.await.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;

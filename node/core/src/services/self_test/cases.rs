@@ -24,9 +24,9 @@ pub(super) fn of_names(lookout: &Lookout) -> Vec<Case> {
     let birth_date = complete.or(lookout.birth_dates.first()).map(ToString::to_string).unwrap_or_default();
     let mut names = Vec::from_iter(&lookout.names);
     names.sort_by_key(|name| name.kind != NameKind::Primary);
-    let case = |(place, name): (usize, &Name)| {
+    let case = |(index, name): (usize, &Name)| {
         let traveller = Traveller { name: name.full.clone(), birth_date: birth_date.clone(), ..Default::default() };
-        Case { request: of_traveller(traveller), is_alias: place > 0 }
+        Case { request: of_traveller(traveller), is_alias: index > 0 }
     };
     names.into_iter().enumerate().map(case).collect()
 }
@@ -34,7 +34,7 @@ pub(super) fn of_names(lookout: &Lookout) -> Vec<Case> {
 /// One case for each document, plate and registration.
 pub(super) fn of_numbers(lookout: &Lookout) -> Vec<Case> {
     let plate = |Plate { number, jurisdiction }: &Plate| match jurisdiction {
-        Some(place) => format!("{number}:{place}"),
+        Some(code) => format!("{number}:{code}"),
         None => number.clone(),
     };
     let documents = lookout.documents.iter().map(|it| Traveller { document: it.number.clone(), ..Default::default() });

@@ -17,7 +17,7 @@ const FILE: &str = "SELF_TEST_FAILED";
 impl SelfTest {
     /// Restores the failures that the node had when it stopped, and returns the file's text. Anything unreadable counts
     /// as a miss.
-    pub(super) fn recall_failures(&self, storage: &dyn Engine) -> String {
+    pub(super) fn restore_failures(&self, storage: &dyn Engine) -> String {
         let file = storage.read_file(FILE).unwrap_or_else(|_| Some(Finding::Missed.code().into()));
         let text = String::from_utf8_lossy(&file.unwrap_or_default()).into_owned();
         let mut results = self.results();

@@ -145,7 +145,7 @@ impl SelfTest {
 
     /// Restores any failure from before a restart, and returns the task that runs all checks. The task never ends.
     pub fn keep_testing(self: Arc<Self>, storage: Arc<dyn Engine>) -> BoxFuture<'static, ()> {
-        let stored = self.recall_failures(&*storage);
+        let stored = self.restore_failures(&*storage);
         self.requested.send_replace(u64::from(!stored.is_empty()));
         Box::pin(async move {
             join(join_all(Check::ALL.map(|check| self.repeat(check))), self.follow_changes(&*storage, stored)).await;

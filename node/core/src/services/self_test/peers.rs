@@ -100,11 +100,11 @@ enum Verdict {
 
 /// Judges a page that equals no peer's. Only peers with a full replica can prove this node's copy damaged, because only
 /// they can supply a new one.
-fn judge(own: Content, replicas: &[Content], mirrors: &[Content], is_mirror: bool) -> Verdict {
+fn judge(local: Content, replicas: &[Content], mirrors: &[Content], is_mirror: bool) -> Verdict {
     let is_outvoted = replicas.iter().any(|one| replicas.iter().filter(|other| *other == one).count() > 1);
-    if is_outvoted || (is_mirror && replicas.iter().any(|peer| peer.versions > own.versions)) {
+    if is_outvoted || (is_mirror && replicas.iter().any(|peer| peer.versions > local.versions)) {
         Verdict::Damaged
-    } else if replicas.iter().chain(mirrors).all(|peer| peer.versions < own.versions) {
+    } else if replicas.iter().chain(mirrors).all(|peer| peer.versions < local.versions) {
         Verdict::Sound
     } else {
         Verdict::Doubtful
@@ -201,7 +201,7 @@ impl SelfTest {
         after: Option<RecordId>,
         turn: usize,
     ) -> Option<(Verdict, End)> {
-        let (mut page, mut own) = (Page { after, end: None, applied: 0 }, None);
+        let (mut page, mut local) = (Page { after, end: None, applied: 0 }, None);
         let (holders, mut replicas, mut mirrors) = (group.status().addresses, Vec::new(), Vec::new());
         for peer in self.peers_of(group, turn) {
             let Some((digest, ours)) = self.compare_twice(group, &peer, page).await else { continue };
@@ -211,12 +211,12 @@ impl SelfTest {
                 return Some((Verdict::Sound, digest.end));
             }
             // The page has changed since the last peer was asked.
-            if own.replace(ours).is_some_and(|before| before != ours) {
+            if local.replace(ours).is_some_and(|before| before != ours) {
                 (replicas, mirrors) = (Vec::new(), Vec::new());
             }
             if holders.contains_key(&peer.0) { &mut replicas } else { &mut mirrors }.push(theirs);
         }
-        Some((own.map_or(Verdict::Skipped, |own| judge(own, &replicas, &mirrors, group.is_mirror())), page.end?))
+        Some((local.map_or(Verdict::Skipped, |local| judge(local, &replicas, &mirrors, group.is_mirror())), page.end?))
     }
 
     /// A peer's digest and this node's, once they are equal or have differed twice. One difference may be a document that
@@ -250,8 +250,8 @@ impl SelfTest {
     pub(super) async fn digest(self: &Arc<Self>, group: &Group, page: Page) -> Result<PageDigest, GroupError> {
         group.applied(page.applied.max(1), APPLY_WAIT).await?;
         let _turn = self.digesting.lock().await;
-        let (this, own, begun) = (self.clone(), group.clone(), Instant::now());
-        let digest = self.work.run(move || this.read_digest(&own, page)).await.transpose()?;
+        let (this, replica, begun) = (self.clone(), group.clone(), Instant::now());
+        let digest = self.work.run(move || this.read_digest(&replica, page)).await.transpose()?;
         self.metrics.busy.inc_by(begun.elapsed().as_secs_f64());
         let reason = || "this node cannot compare the page now".into();
         let is_current = |digest: &PageDigest| digest.applied >= page.applied.max(1) && !group.is_superseded();
@@ -297,7 +297,7 @@ impl SelfTest {
         if *kind != RecordKind::Lookout && !(is_active_document(record) && is_reported()?) {
             return Some(Vec::new());
         }
-        let is_on_primary = life.primary.as_ref().is_some_and(|place| place.stage.is_on_primary());
+        let is_on_primary = life.primary.as_ref().is_some_and(|primary| primary.stage.is_on_primary());
         codec::bytes_of(&(id, version, state, content, is_on_primary)).ok()
     }
 }
@@ -315,7 +315,7 @@ mod tests {
     #[test]
     fn a_copy_is_replaced_only_if_the_evidence_is_against_it() {
         let content = |versions: u64, mark: u8| Content { hash: [mark; 32], versions };
-        let (own, less, equal, more) = (content(5, 0), content(4, 1), content(5, 2), content(6, 3));
+        let (local, less, equal, more) = (content(5, 0), content(4, 1), content(5, 2), content(6, 3));
         for (peers, of_replica, of_mirror) in [
             (vec![less], Verdict::Sound, Verdict::Sound),
             (vec![equal], Verdict::Doubtful, Verdict::Doubtful),
@@ -323,8 +323,8 @@ mod tests {
             (vec![less, more], Verdict::Doubtful, Verdict::Damaged),
             (vec![less, less], Verdict::Damaged, Verdict::Damaged),
         ] {
-            assert_eq!([false, true].map(|is_mirror| judge(own, &peers, &[], is_mirror)), [of_replica, of_mirror]);
+            assert_eq!([false, true].map(|is_mirror| judge(local, &peers, &[], is_mirror)), [of_replica, of_mirror]);
         }
-        assert_eq!(judge(own, &[], &[more, more], false), Verdict::Doubtful);
+        assert_eq!(judge(local, &[], &[more, more], false), Verdict::Doubtful);
     }
 }

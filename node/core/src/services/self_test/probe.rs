@@ -180,15 +180,15 @@ impl<'a> Lane<'a> {
         let query =
             |rules| input.screening_query(self.at, rules, visibility, tables).with_possible().on_primary().unmeasured();
         let (id, cause) = (record.header.id, Cause::of(lookout.action, false));
-        let own = self.groups.iter().find(|(_, share)| share.slots().contains(id.slot())).ok_or(Interrupted::Busy)?;
+        let holding_group = self.groups.iter().find(|(_, share)| share.slots().contains(id.slot())).ok_or(Interrupted::Busy)?;
 
-        let (mut hits, is_shortened) = self.search(own, query(&self.rules))?;
+        let (mut hits, is_shortened) = self.search(holding_group, query(&self.rules))?;
         if is_shortened && hits.iter().all(|hit| hit.id != id) {
             // The lookout is one of many namesakes, and the lane shows others with the same advice.
             if hits.iter().any(|hit| !hit.is_possible() && hit.overridden.is_none() && hit.action == lookout.action) {
                 return Ok(None);
             }
-            hits = self.search(own, query(&self.rules).unlimited())?.0;
+            hits = self.search(holding_group, query(&self.rules).unlimited())?.0;
         }
         hits.retain(|hit| hit.id == id);
         let is_found = match hits.first() {
@@ -202,7 +202,7 @@ impl<'a> Lane<'a> {
         };
 
         let by_default = Rules { policies: Policies::default(), ..self.rules.clone() };
-        let directly = |rules| own.0.match_directly(record, &query(rules), Instant::now() + SEARCH_MAX);
+        let directly = |rules| holding_group.0.match_directly(record, &query(rules), Instant::now() + SEARCH_MAX);
         let is_hit = |hit: Option<Hit>| hit.is_some_and(|hit| !hit.is_possible());
         Ok(match directly(&self.rules)? {
             Some(expected) if !is_found || !expected.is_possible() => Some(Finding::Missed),
@@ -213,8 +213,8 @@ impl<'a> Lane<'a> {
     }
 
     /// The matches that a lane would be shown, and whether some were left out.
-    fn search(&self, own: &(Replica, Share), query: ScreeningQuery) -> Result<(Vec<Hit>, bool), Interrupted> {
-        let ((replica, share), limit, queries) = (own, query.limit, [query]);
+    fn search(&self, holding_group: &(Replica, Share), query: ScreeningQuery) -> Result<(Vec<Hit>, bool), Interrupted> {
+        let ((replica, share), limit, queries) = (holding_group, query.limit, [query]);
         let mut found = ask_together(&self.groups, &queries, Instant::now() + SEARCH_MAX);
         if found.positions.iter().all(|(group, _)| *group != share.id()) {
             // A search of this replica alone would score every change that is not indexed yet.

@@ -32,7 +32,7 @@ const RECOUNT_AFTER: Duration = Duration::from_secs(60);
 #[derive(Default)]
 struct Pass {
     /// The group that is being read, and the last record that was tested there.
-    place: Option<(GroupId, Option<RecordId>)>,
+    cursor: Option<(GroupId, Option<RecordId>)>,
     counts: PassCounts,
     /// Whether a record was missed or could not be tested.
     has_gap: bool,
@@ -84,10 +84,10 @@ impl SelfTest {
     /// Runs one step of a pass. None if it must wait.
     fn continue_pass(&self, pass: &mut Pass, names: Names) -> Option<()> {
         let (lane, begun) = (Lane::open(self)?, Instant::now());
-        if pass.place.is_none() {
+        if pass.cursor.is_none() {
             pass.counts.policy_version = lane.rules.policies.version;
         }
-        let (group, after) = *pass.place.get_or_insert((GroupId::Records(0), None));
+        let (group, after) = *pass.cursor.get_or_insert((GroupId::Records(0), None));
         // If a record moves to a group that this pass has finished, `follow_changes` tests it.
         let Some(share) = lane.routing.shares().find(|share| share.id() >= group) else {
             pass.is_complete = true;
@@ -103,14 +103,14 @@ impl SelfTest {
             self.note(id, tested, share.id());
             self.count(tested, "pass");
             pass.count(tested);
-            pass.place = Some((share.id(), Some(id)));
+            pass.cursor = Some((share.id(), Some(id)));
             if begun.elapsed() >= STEP_TIME {
                 return Some(());
             }
         }
         if !page.cut {
             let next = lane.routing.shares().find(|next| next.id() > share.id());
-            (pass.place, pass.is_complete) = (next.map(|next| (next.id(), None)), next.is_none());
+            (pass.cursor, pass.is_complete) = (next.map(|next| (next.id(), None)), next.is_none());
         }
         Some(())
     }

@@ -31,14 +31,14 @@ impl Health {
     /// replication a records group needs only a fresh watch set, because lanes continue while it is down.
     pub fn is_caught_up(&self) -> bool {
         let is_partial = self.is_partially_replicated();
-        let hears = |group: &Group| {
+        let is_current = |group: &Group| {
             let age = match is_partial && group.id().is_records() {
                 true => group.watch_staleness(),
                 false => group.leader().and_then(|_| group.staleness()),
             };
             group.failure().is_none() && age.is_some_and(|age| age < LOCAL_AGE_MAX)
         };
-        !self.stopping.is_cancelled() && self.groups.in_use().all(hears)
+        !self.stopping.is_cancelled() && self.groups.in_use().all(is_current)
     }
 
     fn is_partially_replicated(&self) -> bool {

@@ -188,23 +188,23 @@ fn newest(state: State<'_>, ways: &[FoundBy], range: &Range<u64>, limit: usize) 
 }
 
 fn filter(state: State<'_>, sets: &[Vec<FoundBy>], indexes: &[u64]) -> Result<Vec<u64>> {
-    let mut kept = indexes.to_vec();
+    let mut matching = indexes.to_vec();
     for ways in sets {
-        for index in std::mem::take(&mut kept) {
-            kept.extend(state.is_found_by(ways, index)?.then_some(index));
+        for index in std::mem::take(&mut matching) {
+            matching.extend(state.is_found_by(ways, index)?.then_some(index));
         }
     }
-    Ok(kept)
+    Ok(matching)
 }
 
 fn tree(state: State<'_>, year: Option<u16>, old: u64, requested: u64) -> Result<Checked<Tree>> {
     let shards = state.shards()?;
     let year = year.unwrap_or(shards.newest().year);
     let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
-    let now = shards.end(shard) - shard.first;
-    let size = if requested == 0 { now } else { requested };
-    if size > now || old > size {
-        return rejected("size", format!("the log has {now} leaves, fewer than {}", old.max(requested)));
+    let current_size = shards.end(shard) - shard.first;
+    let size = if requested == 0 { current_size } else { requested };
+    if size > current_size || old > size {
+        return rejected("size", format!("the log has {current_size} leaves, fewer than {}", old.max(requested)));
     }
     let consistency = if old == 0 { Vec::new() } else { state.consistency(shard, old, size)? };
     let root = if size == 0 { None } else { state.root_at(shard.first + size)? };
@@ -214,9 +214,9 @@ fn tree(state: State<'_>, year: Option<u16>, old: u64, requested: u64) -> Result
 fn proofs(state: State<'_>, year: u16, size: u64, indexes: &[u64], receipts: &[Hash]) -> Result<Checked<Vec<Proven>>> {
     let shards = state.shards()?;
     let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
-    let has = shards.end(shard) - shard.first;
-    if size > has {
-        return rejected("size", format!("{year} has {has} events, fewer than {size}"));
+    let event_count = shards.end(shard) - shard.first;
+    if size > event_count {
+        return rejected("size", format!("{year} has {event_count} events, fewer than {size}"));
     }
     let range = shard.first..shard.first + size;
     if let Some(index) = indexes.iter().copied().find(|index| !range.contains(index)) {

@@ -119,14 +119,14 @@ impl Logs {
     pub fn read<'a>(
         &'a self,
         ways: &'a [FoundBy],
-        among: impl IntoIterator<Item = Range<u64>>,
+        log_ranges: impl IntoIterator<Item = Range<u64>>,
         order: Order,
     ) -> Reading<'a> {
         let part = |(group, left): (&'a Group, Range<u64>)| {
             let more = !left.is_empty() && !self.lost.contains(&group.id());
             Part { group, left, page: VecDeque::new(), limit: ROWS_FIRST, more, head: None }
         };
-        Reading { ways, order, parts: self.groups.iter().zip(among).map(part).collect() }
+        Reading { ways, order, parts: self.groups.iter().zip(log_ranges).map(part).collect() }
     }
 }
 
@@ -162,8 +162,8 @@ struct Part<'a> {
 impl Reading<'_> {
     /// The position in each log at which a later scan would resume.
     pub fn places(&self) -> Vec<u64> {
-        let place = |part: &Part<'_>| if self.order == Order::OldestFirst { part.left.start } else { part.left.end };
-        self.parts.iter().map(place).collect()
+        let position = |part: &Part<'_>| if self.order == Order::OldestFirst { part.left.start } else { part.left.end };
+        self.parts.iter().map(position).collect()
     }
 
     /// The next leaf.

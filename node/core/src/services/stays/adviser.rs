@@ -68,8 +68,8 @@ impl EntryAdvice {
     }
 
     /// The line for a traveller's verdict.
-    pub fn notice(&self, whom: u16) -> Notice {
-        Notice::new(whom, &self.assessment, self.support)
+    pub fn notice(&self, position: u16) -> Notice {
+        Notice::new(position, &self.assessment, self.support)
     }
 }
 

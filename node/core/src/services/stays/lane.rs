@@ -129,9 +129,9 @@ pub(crate) struct LaneTraveller<'a> {
 impl<'a> LaneTraveller<'a> {
     /// The visa beside the document, or else the document if the reader or its issuer says that it is a visa.
     fn visa(self) -> Option<&'a ShownDocument> {
-        let (visa, own) = (TravelDocumentKind::Visa.code(), self.presented.documents.first());
+        let (visa, first_document) = (TravelDocumentKind::Visa.code(), self.presented.documents.first());
         let is_on_record = self.standing.is_some_and(|it| it.kind == visa);
-        self.rows.visa.as_ref().or(own.filter(|it| is_on_record || it.kind.as_deref() == Some(visa)))
+        self.rows.visa.as_ref().or(first_document.filter(|it| is_on_record || it.kind.as_deref() == Some(visa)))
     }
 
     /// Whether a visa's machine readable zone holds the passport's number instead of the visa's own. ICAO Doc 9303 lets
@@ -231,7 +231,7 @@ impl StayReader {
     }
 
     /// The issuer's record of a visa, from the first round. The stored record comes only if the caller may read it.
-    fn issued(
+    fn issuer_record(
         &self,
         admitted: &Admitted,
         traveller: LaneTraveller<'_>,
@@ -255,9 +255,9 @@ impl StayReader {
         let LaneTraveller { presented, occasion, .. } = traveller;
         let (terms, shown) = (self.terms()?, traveller.visa());
         let clock = self.case_reader.port_zones()?.wall_clock(&admitted.caller.port, admitted.at);
-        let issued = shown.map(|shown| self.issued(admitted, traveller, shown));
+        let lookup = shown.map(|shown| self.issuer_record(admitted, traveller, shown));
         let is_by_passport = shown.is_some_and(|it| traveller.is_by_passport(it));
-        let (issuer, record) = match &issued {
+        let (issuer, record) = match &lookup {
             Some(Ok(None)) if is_by_passport && traveller.papers.has_gap => (Issuer::OutOfReach, None),
             Some(Ok(Some((held, Some(record))))) => (Issuer::Visible(&held.document), Some(record)),
             Some(Ok(Some((held, None)))) => (Issuer::Hidden(&held.document), None),

@@ -84,7 +84,7 @@ impl<'a> Pages<'a> {
         let [list] = &lists;
         let limit = (2 * list.limit).min(LARGEST_PAGE);
         self.looked_at += list.limit;
-        self.rest = listed.continues_after.map(|place| List { after: Some(place), limit, ..list.clone() });
+        self.rest = listed.continues_after.map(|position| List { after: Some(position), limit, ..list.clone() });
         // Below feature level 14, a list of I-94s has the traveller's other cases too.
         listed.records.retain(|record| record.header.dataset == list.dataset);
         Ok(Some(listed.records))

@@ -66,7 +66,7 @@ impl<'a> Gathered<'a> {
         self.is_complete = false;
     }
 
-    fn keep<T>(&mut self, result: Result<T, ApiError>) -> Option<T> {
+    fn note_result<T>(&mut self, result: Result<T, ApiError>) -> Option<T> {
         self.is_complete &= result.is_ok();
         self.has_failed |= result.is_err();
         result.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a traveller's stays")).ok()
@@ -78,7 +78,7 @@ impl<'a> Gathered<'a> {
         let Some(number) = self.traveller.document.as_ref().map(|it| it.number.clone()) else { return };
         if !reader.crossings.sees_enhanced_documents(admitted) {
             let is_restricted = reach.of_all(Box::pin(reader.documents.is_primary_only(&number))).await;
-            if self.keep(is_restricted).unwrap_or(true) {
+            if self.note_result(is_restricted).unwrap_or(true) {
                 self.traveller.document = None;
             }
         }
@@ -90,7 +90,7 @@ impl<'a> Gathered<'a> {
         for record in records.iter().filter(|it| it.header.state == RecordState::Active) {
             let seen = match self.reader.case_reader.see_case(self.admitted, &rights, Some(record.clone())) {
                 Err(ApiError::NoRecord | ApiError::Hidden(_)) => None,
-                seen => self.keep(seen),
+                seen => self.note_result(seen),
             };
             let Some(seen) = seen.filter(|it| it.case.state != CaseState::Void && i94_of(it).is_some()) else {
                 continue;
@@ -122,7 +122,7 @@ impl<'a> Gathered<'a> {
         }
         self.begun.get_or_insert_with(Instant::now);
         let read = reach.of_all(Box::pin(reader.i94s_of(admitted, reach, &self.traveller))).await;
-        if let Some((records, is_all)) = self.keep(read) {
+        if let Some((records, is_all)) = self.note_result(read) {
             self.is_complete &= is_all;
             self.add_i94s(&records);
         }
@@ -138,7 +138,7 @@ impl<'a> Gathered<'a> {
         // Start a day early, because a port's local date can be a day ahead of UTC.
         let from = Day(since.0.saturating_sub(1)).start();
         let read = reach.of_all(Box::pin(reader.crossings_of(admitted, reach, &self.traveller, visa, from))).await;
-        if let Some((crossings, is_all)) = self.keep(read) {
+        if let Some((crossings, is_all)) = self.note_result(read) {
             self.is_complete &= is_all;
             self.passages.clear();
             crossings.iter().for_each(|seen| self.add_crossing(seen));
@@ -155,22 +155,22 @@ impl<'a> Gathered<'a> {
         let zones = reader.case_reader.port_zones()?;
         let arrivals = Vec::from_iter(self.i94s.iter().filter_map(|(seen, _)| i94_of(seen)).map(|it| it.arrived));
         let mut overdue = Vec::new();
-        for (place, (seen, _)) in self.i94s.iter().enumerate() {
+        for (index, (seen, _)) in self.i94s.iter().enumerate() {
             // A traveller who arrived again within the term must have left in time.
             if let Some(I94 { arrived, until: Some(AdmitUntil::Day(last)), departure: None, .. }) = i94_of(seen)
                 && *last < zones.day(&seen.case.port, admitted.at)
                 && !arrivals.iter().any(|later| arrived < later && later <= last)
             {
-                overdue.push(place);
+                overdue.push(index);
             }
         }
         self.is_complete &= overdue.len() <= CONFIRMED_MAX;
-        for place in overdue.into_iter().take(CONFIRMED_MAX) {
+        for index in overdue.into_iter().take(CONFIRMED_MAX) {
             self.begun.get_or_insert_with(Instant::now);
-            let seen = self.i94s[place].0.clone();
+            let seen = self.i94s[index].0.clone();
             let matched = reach.of_all(Box::pin(reader.with_departure(admitted, reach, seen))).await;
-            if let Some(matched) = self.keep(matched) {
-                self.i94s[place].0 = matched;
+            if let Some(matched) = self.note_result(matched) {
+                self.i94s[index].0 = matched;
             }
         }
         Ok(())
@@ -224,8 +224,8 @@ pub(super) enum Current {
 impl Current {
     fn has(self, crossing: Option<RecordId>, encounter: Option<RequestId>) -> bool {
         match self {
-            Self::Encounter(own) => encounter == Some(own),
-            Self::Crossing(own) => crossing == Some(own),
+            Self::Encounter(current_id) => encounter == Some(current_id),
+            Self::Crossing(current_id) => crossing == Some(current_id),
         }
     }
 }

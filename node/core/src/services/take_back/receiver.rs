@@ -64,9 +64,9 @@ impl Receiver {
         self.records.keys().ready_for(DATASET, DEADLINE).await?;
         let (routing, origin) = (self.groups.linearize(DEADLINE).await?, Origin { node: from, port: &port });
         let mut calls = Vec::new();
-        for of_one in versions.chunk_by(|one, next| one.header.id == next.header.id) {
-            let share = routing.holder(of_one[0].header.id.slot())?;
-            calls.push(self.take_versions(origin, share, of_one, plans.terms([group, share.id()])));
+        for record_versions in versions.chunk_by(|one, next| one.header.id == next.header.id) {
+            let share = routing.holder(record_versions[0].header.id.slot())?;
+            calls.push(self.take_versions(origin, share, record_versions, plans.terms([group, share.id()])));
         }
         let mut by_fate = BTreeMap::<Fate, Vec<&RecordHeader>>::new();
         for (fate, version) in try_join_all(calls).await?.into_iter().flatten().zip(&versions) {

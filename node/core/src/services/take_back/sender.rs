@@ -43,7 +43,7 @@ pub struct Sender {
 struct Progress {
     epoch: Vec<u8>,
     /// The group that is being read, and the last record of it that was offered.
-    place: Option<(GroupId, RecordId)>,
+    cursor: Option<(GroupId, RecordId)>,
     taken: u64,
     left_out: u64,
     /// Versions that this node could not decrypt, or the cluster could not read.
@@ -120,9 +120,9 @@ impl Sender {
         let since = self.offer(to, GroupId::Directory, Vec::new()).await?.since;
         let routing = self.groups.routing()?;
         for share in Vec::from_iter(routing.shares()) {
-            let mut after = match progress.place {
+            let mut after = match progress.cursor {
                 Some((group, _)) if group > share.id() => continue,
-                place => place.filter(|(group, _)| *group == share.id()).map(|(_, id)| id),
+                cursor => cursor.filter(|(group, _)| *group == share.id()).map(|(_, id)| id),
             };
             loop {
                 let page = own_copy::page(share, after, PAGE)?;
@@ -132,7 +132,7 @@ impl Sender {
                     versions.extend(self.versions_since(share, record, since)?);
                 }
                 self.offer_versions(to, share.id(), versions, progress).await?;
-                (after, progress.place) = (Some(last), Some((share.id(), last)));
+                (after, progress.cursor) = (Some(last), Some((share.id(), last)));
                 tokio::task::yield_now().await;
             }
         }

@@ -28,13 +28,13 @@ pub struct CurrentTrust {
 pub struct TrustCache {
     groups: Groups,
     work: Work,
-    kept: Arc<Mutex<Arc<Contents>>>,
+    cached: Arc<Mutex<Arc<Contents>>>,
     building: tokio::sync::Mutex<()>,
 }
 
 impl TrustCache {
     pub fn new(groups: Groups, work: Work) -> Self {
-        Self { groups, work, kept: Arc::default(), building: tokio::sync::Mutex::new(()) }
+        Self { groups, work, cached: Arc::default(), building: tokio::sync::Mutex::new(()) }
     }
 
     /// The trust store according to this node's copy of the directory. If it cannot be read, the result is an error,
@@ -53,7 +53,7 @@ impl TrustCache {
         if let Some(contents) = self.unchanged()? {
             return Ok(contents);
         }
-        let (directory, kept) = (self.groups.get(GroupId::Directory)?.clone(), self.kept.clone());
+        let (directory, cached) = (self.groups.get(GroupId::Directory)?.clone(), self.cached.clone());
         // The closure caches its own result, so that the work is not lost if the caller is cancelled.
         let build = move || -> Result<Arc<Contents>, ApiError> {
             let (head, mut items) = directory.read(|state| {
@@ -68,7 +68,7 @@ impl TrustCache {
                 }
             }
             let contents = Arc::new(Contents::new(head, items)?);
-            *kept.lock().unwrap_or_else(PoisonError::into_inner) = contents.clone();
+            *cached.lock().unwrap_or_else(PoisonError::into_inner) = contents.clone();
             Ok(contents)
         };
         self.work.run(build).await.ok_or_else(|| ApiError::Internal("building the trust store failed".into()))?
@@ -77,7 +77,7 @@ impl TrustCache {
     fn unchanged(&self) -> Result<Option<Arc<Contents>>, ApiError> {
         let head: TrustHead =
             self.groups.get(GroupId::Directory)?.read(|state| TRUST_HEAD.get(state.0, &()))?.unwrap_or_default();
-        let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        Ok((kept.head == head).then_some(kept))
+        let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        Ok((cached.head == head).then_some(cached))
     }
 }

@@ -143,10 +143,10 @@ impl ManifestService {
         let entries = desk.consider(entries).await?;
         let mut lines = desk.lines(&entries);
         link_bookings(&mut lines);
-        let own = lines.iter().position(|line| entries[line.place].header.id == id).ok_or(ApiError::NoRecord)?;
-        let own = lines.remove(own);
+        let index = lines.iter().position(|line| entries[line.place].header.id == id).ok_or(ApiError::NoRecord)?;
+        let requested_line = lines.remove(index);
         Order::Booking.apply(&mut lines);
-        let traveller = Some(desk.show(&entries[own.place], &own).await?);
+        let traveller = Some(desk.show(&entries[requested_line.place], &requested_line).await?);
         let (companions, _) = desk.show_page(&entries, &lines, 0).await?;
         let missing_groups = desk.page.reachable.missing_groups();
         let body = v1::GetArrivalTravellerResponse { traveller, companions, missing_groups, audit: None };

@@ -57,18 +57,18 @@ impl Check for DocumentCheck {
         let count = if matches!(stage, Stage::Recheck) { party.travellers.len() } else { usize::MAX };
         let mut findings = Vec::new();
         for (query, member) in party.all().take(count).enumerate() {
-            let whom = party.whom(query);
+            let position = party.whom(query);
             match self.document_status(admitted, round, &member.presented, &[]) {
                 Ok(Some(standing)) => {
                     if standing.state == ISSUER_UNCHECKED {
-                        findings.push((whom, Finding::Unchecked(Gap::IssuerRecord)));
+                        findings.push((position, Finding::Unchecked(Gap::IssuerRecord)));
                     }
-                    findings.push((whom, Finding::Document(standing)));
+                    findings.push((position, Finding::Document(standing)));
                 }
                 Ok(None) => {}
                 Err(error) => {
                     tracing::debug!(code = error.code(), "cannot read a document's status");
-                    findings.push((whom, Finding::Unchecked(Gap::Document)));
+                    findings.push((position, Finding::Unchecked(Gap::Document)));
                 }
             }
         }

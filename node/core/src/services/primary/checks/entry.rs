@@ -28,10 +28,10 @@ impl Check for EntryCheck {
             Stage::Recheck => return Vec::new(),
         };
         let mut findings = Vec::new();
-        for ((whom, input), found) in (1_u16..).zip(&party.travellers).zip(&earlier.members) {
+        for ((position, input), found) in (1_u16..).zip(&party.travellers).zip(&earlier.members) {
             let (presented, standing) = (&input.presented, found.standing.as_ref());
             let mut documents = documents_of(presented, standing);
-            let visa = party.visas.get(usize::from(whom - 1)).and_then(Option::as_ref);
+            let visa = party.visas.get(usize::from(position - 1)).and_then(Option::as_ref);
             documents.extend(visa.map(|visa| document_of(visa, None)));
             let arrival = Arrival {
                 day: None,
@@ -47,24 +47,24 @@ impl Check for EntryCheck {
                 Ok(None) => continue,
                 Err(error) => {
                     tracing::debug!(code = error.code(), "cannot apply the entry rules");
-                    findings.push((whom, Finding::Unchecked(Gap::Flagged(Flag::EntryUnknown))));
+                    findings.push((position, Finding::Unchecked(Gap::Flagged(Flag::EntryUnknown))));
                     continue;
                 }
             };
-            if earlier.flags.raised.contains(&(whom, Flag::OpenOverstay)) {
+            if earlier.flags.raised.contains(&(position, Flag::OpenOverstay)) {
                 advice.review_overstay();
             }
             // If a document, visa or travel authorisation already causes a referral, the entry rules add no second
             // flag.
             let is_referred = presented.expired
-                || standing.is_some_and(|it| !of_document(whom, &it.state, it.holder_differs).is_empty())
-                || earlier.flags.raised.iter().any(|(at, flag)| *at == whom && flag.state() == State::Refer);
+                || standing.is_some_and(|it| !of_document(position, &it.state, it.holder_differs).is_empty())
+                || earlier.flags.raised.iter().any(|(at, flag)| *at == position && flag.state() == State::Refer);
             let flag = advice.flag.filter(|_| !is_referred);
-            findings.extend(flag.map(|flag| (whom, Finding::of_flag(flag, Flag::EntryUnknown))));
+            findings.extend(flag.map(|flag| (position, Finding::of_flag(flag, Flag::EntryUnknown))));
             let paper = advice.record.as_ref().map(|it| it.header.id);
-            findings.push((whom, Finding::EntryLine { notice: advice.notice(whom), paper }));
-            findings.extend(advice.record.map(|record| (whom, Finding::Shown(Box::new(record)))));
-            findings.push((whom, Finding::Entry(Box::new(advice.traveller))));
+            findings.push((position, Finding::EntryLine { notice: advice.notice(position), paper }));
+            findings.extend(advice.record.map(|record| (position, Finding::Shown(Box::new(record)))));
+            findings.push((position, Finding::Entry(Box::new(advice.traveller))));
         }
         findings
     }

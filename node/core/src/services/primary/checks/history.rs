@@ -40,7 +40,7 @@ impl Check for HistoryCheck {
         for (query, crossings) in round.crossings.iter().enumerate() {
             findings.extend(crossings.clone().map(|crossings| (party.whom(query), Finding::Crossings(crossings))));
         }
-        for ((whom, input), stored) in (1_u16..).zip(&party.travellers).zip(&round.crossings) {
+        for ((position, input), stored) in (1_u16..).zip(&party.travellers).zip(&round.crossings) {
             let mut crossings = Vec::from_iter(stored.iter().flatten().map(|it| (it.header.created.at, &it.crossing)));
             // The referral of this encounter must not count as an earlier one.
             let is_decided = crossings.iter().any(|(_, crossing)| crossing.encounter == occasion.encounter);
@@ -55,11 +55,11 @@ impl Check for HistoryCheck {
                 }
             };
             for it in &pending {
-                let own = it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
-                crossings.extend(own.map(|(_, crossing)| (it.decided.at, crossing)));
+                let matching = it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
+                crossings.extend(matching.map(|(_, crossing)| (it.decided.at, crossing)));
             }
             let flags = history_flags(&crossings, history_time(&self.groups, admitted.at, &crossings));
-            findings.extend(flags.into_iter().map(|flag| (whom, Finding::Flag(flag))));
+            findings.extend(flags.into_iter().map(|flag| (position, Finding::Flag(flag))));
         }
         findings
     }

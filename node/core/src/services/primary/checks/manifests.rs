@@ -31,18 +31,18 @@ impl Check for ManifestCheck {
             Stage::Decision { .. } | Stage::Recheck => return Vec::new(),
         };
         let (mut findings, mut lacks_entries) = (Vec::new(), false);
-        for ((whom, input), entries) in (1_u16..).zip(&party.travellers).zip(&round.manifests) {
+        for ((position, input), entries) in (1_u16..).zip(&party.travellers).zip(&round.manifests) {
             for mode in modes {
                 let Announced { found, meetings, records, has_gap } =
                     self.manifests.match_manifest(admitted, &input.presented, entries.as_ref(), *mode, conveyance);
                 lacks_entries |= has_gap;
-                findings.extend(found.iter().flat_map(manifest_flags).map(|flag| (whom, Finding::Flag(flag))));
+                findings.extend(found.iter().flat_map(manifest_flags).map(|flag| (position, Finding::Flag(flag))));
                 let is_other_journey =
                     found.as_ref().is_some_and(|entry| entry.state == MatchState::OtherJourney.code());
                 // A decision uses only the flags: its verdict has no instructions.
                 if matches!(stage, Stage::Lane { .. }) {
-                    findings.push((whom, Finding::Manifest { entry: found, meetings }));
-                    findings.extend(records.into_iter().map(|record| (whom, Finding::Shown(Box::new(record)))));
+                    findings.push((position, Finding::Manifest { entry: found, meetings }));
+                    findings.extend(records.into_iter().map(|record| (position, Finding::Shown(Box::new(record)))));
                 }
                 if !is_other_journey {
                     break;

@@ -93,8 +93,8 @@ impl Checks {
 async fn run_each(checks: &[&dyn Check], inspection: &Inspection<'_>, report: &mut Report) {
     for check in checks {
         let findings = check.run(inspection, report).await;
-        for (whom, finding) in findings {
-            report.add(whom, finding);
+        for (position, finding) in findings {
+            report.add(position, finding);
         }
     }
 }

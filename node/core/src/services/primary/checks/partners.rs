@@ -38,7 +38,7 @@ impl Check for PartnerCheck {
             }
             Stage::Recheck => {}
         }
-        findings.extend(flags.raised.into_iter().map(|(whom, flag)| (whom, Finding::Flag(flag))));
+        findings.extend(flags.raised.into_iter().map(|(position, flag)| (position, Finding::Flag(flag))));
         findings.extend(flags.partner_gaps.into_iter().map(|line| (VEHICLE, Finding::Unchecked(Gap::Partner(line)))));
         findings
     }

@@ -93,40 +93,40 @@ impl Report {
         Self { members: party.all().map(|_| LookedUp::default()).collect(), ..Self::default() }
     }
 
-    pub(super) fn add(&mut self, whom: u16, finding: Finding) {
+    pub(super) fn add(&mut self, position: u16, finding: Finding) {
         match finding {
-            Finding::Flag(flag) => self.flags.raised.extend([(whom, flag)]),
+            Finding::Flag(flag) => self.flags.raised.extend([(position, flag)]),
             Finding::Unchecked(gap) => {
                 match &gap {
-                    Gap::Flagged(flag) => self.flags.raised.extend([(whom, *flag)]),
+                    Gap::Flagged(flag) => self.flags.raised.extend([(position, *flag)]),
                     Gap::Partner(line) => self.flags.partner_gaps.push(line.clone()),
                     Gap::Lookouts | Gap::Document | Gap::IssuerRecord | Gap::History | Gap::Missing(_) => {}
                 }
                 self.gaps.push(gap);
             }
             Finding::Shown(record) => self.shown.extend([(record.header.id, Some(*record))]),
-            Finding::Hits(hits) => self.member(whom).hits = hits,
-            Finding::Document(standing) => self.member(whom).standing = Some(standing),
+            Finding::Hits(hits) => self.member(position).hits = hits,
+            Finding::Document(standing) => self.member(position).standing = Some(standing),
             Finding::Scans { chip, seals } => {
-                let evidence = &mut self.member(whom).evidence;
+                let evidence = &mut self.member(position).evidence;
                 (evidence.chip, evidence.seals) = (chip, seals);
             }
             Finding::Stay { visa, is_visa_hidden, stay } => {
-                let evidence = &mut self.member(whom).evidence;
+                let evidence = &mut self.member(position).evidence;
                 (evidence.visa, evidence.is_visa_hidden, evidence.stay) = (visa, is_visa_hidden, stay);
             }
             Finding::Travels { papers, history } => {
-                let member = self.member(whom);
+                let member = self.member(position);
                 (member.papers, member.history) = (papers, *history);
             }
-            Finding::Entry(traveller) => self.member(whom).entry = Some(traveller),
+            Finding::Entry(traveller) => self.member(position).entry = Some(traveller),
             Finding::EntryLine { notice, paper } => {
                 self.flags.entries.push(notice);
-                self.member(whom).entry_paper = paper;
+                self.member(position).entry_paper = paper;
             }
-            Finding::Crossings(crossings) => self.member(whom).crossings = Some(crossings),
+            Finding::Crossings(crossings) => self.member(position).crossings = Some(crossings),
             Finding::Manifest { entry, meetings } => {
-                let member = self.member(whom);
+                let member = self.member(position);
                 (member.manifest, member.meetings) = (entry, meetings);
             }
             Finding::Partners(answers) => self.partners = answers,
@@ -134,8 +134,8 @@ impl Report {
     }
 
     /// The vehicle has position 0, and comes last.
-    fn member(&mut self, whom: u16) -> &mut LookedUp {
-        let at = usize::from(whom).checked_sub(1).unwrap_or_else(|| self.members.len() - 1);
+    fn member(&mut self, position: u16) -> &mut LookedUp {
+        let at = usize::from(position).checked_sub(1).unwrap_or_else(|| self.members.len() - 1);
         &mut self.members[at]
     }
 

@@ -37,17 +37,17 @@ impl Check for StayCheck {
                 checked.has_failed = true;
             }
         }
-        for ((whom, checked), papers) in (1_u16..).zip(all).zip(papers) {
+        for ((position, checked), papers) in (1_u16..).zip(all).zip(papers) {
             let TravellerStay { visa, is_visa_hidden, stay, mut flags, has_failed, records, history } = checked;
-            findings.push((whom, Finding::Travels { papers, history: Box::new(history) }));
+            findings.push((position, Finding::Travels { papers, history: Box::new(history) }));
             // A late finding must not reveal a visa that the lane was not allowed to read.
             if is_visa_hidden && matches!(inspection.stage, Stage::Recheck) {
                 flags.retain(|flag| !flag.code().starts_with("visa-") && *flag != Flag::AuthorisationDenied);
             }
-            findings.push((whom, Finding::Stay { visa, is_visa_hidden, stay }));
-            findings.extend(flags.into_iter().map(|flag| (whom, Finding::of_flag(flag, Flag::StayUnchecked))));
-            findings.extend(has_failed.then_some((whom, Finding::Unchecked(Gap::History))));
-            findings.extend(records.into_iter().map(|record| (whom, Finding::Shown(Box::new(record)))));
+            findings.push((position, Finding::Stay { visa, is_visa_hidden, stay }));
+            findings.extend(flags.into_iter().map(|flag| (position, Finding::of_flag(flag, Flag::StayUnchecked))));
+            findings.extend(has_failed.then_some((position, Finding::Unchecked(Gap::History))));
+            findings.extend(records.into_iter().map(|record| (position, Finding::Shown(Box::new(record)))));
         }
         findings
     }
@@ -62,7 +62,7 @@ impl StayCheck {
         papers: &[Papers],
     ) -> Vec<TravellerStay> {
         let &Inspection { admitted, occasion, party, round, .. } = inspection;
-        let (mut all, mut places, mut checks) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut all, mut indexes, mut checks) = (Vec::new(), Vec::new(), Vec::new());
         for (at, (input, rows)) in party.travellers.iter().zip(&round.stays).enumerate() {
             let traveller = LaneTraveller {
                 presented: &input.presented,
@@ -74,15 +74,15 @@ impl StayCheck {
                 papers: &papers[at],
                 occasion,
             };
-            let plain = self.stays.without_reading(admitted, traveller);
-            if plain.is_none() {
-                places.push(at);
+            let without_reads = self.stays.without_reading(admitted, traveller);
+            if without_reads.is_none() {
+                indexes.push(at);
                 checks.push(Box::pin(self.stays.check(admitted, traveller)));
             }
-            all.push(plain.unwrap_or_default());
+            all.push(without_reads.unwrap_or_default());
         }
-        for (place, checked) in places.into_iter().zip(join_all(checks).await) {
-            all[place] = checked;
+        for (index, checked) in indexes.into_iter().zip(join_all(checks).await) {
+            all[index] = checked;
         }
         all
     }

@@ -4,7 +4,7 @@ use model::audit::event::Term;
 use model::identity::ssn;
 use proto::v1;
 
-use crate::services::requests::terms::primary::kept;
+use crate::services::requests::terms::primary::within_size_limit;
 use crate::services::requests::terms::{AuditTerms, number, stated};
 
 /// The term that distinguishes these events from those of overrides, which have the same event kinds.
@@ -24,7 +24,7 @@ impl AuditTerms for v1::ClearMatchRequest {
             ]);
             terms.extend(row.queries.iter().flat_map(|query| query.terms()));
         }
-        kept(terms)
+        within_size_limit(terms)
     }
 }
 

@@ -45,10 +45,10 @@ impl AuditTerms for v1::ScreenEntityRequest {
             // The misuse rules check one name or number per traveller, so each such value is recorded as a separate
             // traveller.
             terms.extend(stated([(TRAVELLER, number(if is_number || field == "name" { count } else { 0 }))]));
-            let kept = if field == "document" { ssn::guarded_text(&ssn::guarded(value)) } else { value.to_string() };
-            terms.push(Term { field: field.into(), value: shorten(&kept) });
-            for (place, word) in numbers_in(value).filter(|word| is_number && *word != value).enumerate() {
-                count += u64::from(place > 0);
+            let audited = if field == "document" { ssn::guarded_text(&ssn::guarded(value)) } else { value.to_string() };
+            terms.push(Term { field: field.into(), value: shorten(&audited) });
+            for (index, word) in numbers_in(value).filter(|word| is_number && *word != value).enumerate() {
+                count += u64::from(index > 0);
                 terms.extend(stated([(TRAVELLER, number(count)), (NUMBER, ssn::guarded(word))]));
             }
         }
@@ -145,8 +145,8 @@ mod tests {
     fn each_number_in_a_text_is_audited_and_a_social_security_number_is_masked() {
         let entity = v1::ScreenEntityRequest { documents: texts(&["K8830417, 123-45-6789"]), ..Default::default() };
         let terms = entity.terms();
-        let kept = terms.iter().filter(|term| ["document", NUMBER].contains(&term.field.as_str()));
-        assert_eq!(Vec::from_iter(kept.map(|term| &term.value)), ["K8830417, ***-**-6789", "K8830417", "***-**-6789"]);
+        let audited = terms.iter().filter(|term| ["document", NUMBER].contains(&term.field.as_str()));
+        assert_eq!(Vec::from_iter(audited.map(|term| &term.value)), ["K8830417, ***-**-6789", "K8830417", "***-**-6789"]);
         assert!(entity_of(&terms).is_err());
     }
 

@@ -113,22 +113,22 @@ fn check_whole(Term { field, value }: &Term) -> Result<(), String> {
 
 /// Rebuilds a query from an event's terms, or says why they are incomplete.
 pub(crate) fn query_from_terms(terms: &[Term]) -> Result<v1::ScreenRequest, String> {
-    let mut question = v1::ScreenRequest::default();
+    let mut query = v1::ScreenRequest::default();
     for term @ Term { field, value } in terms {
         check_whole(term)?;
-        let unread = || format!("`{field}` in its event cannot be parsed");
+        let unparsable = || format!("`{field}` in its event cannot be parsed");
         match field.as_str() {
-            "name" => question.name = value.clone(),
-            "birth_date" => question.birth_date = value.clone(),
-            "nationality" => question.nationality = value.clone(),
-            "document" => question.document = value.clone(),
-            "plate" => question.plate = value.clone(),
-            "registration" => question.registration = value.clone(),
-            "mrz" => question.mrz = licence::as_then_read(value),
-            "redress_number" => question.redress_number = value.clone(),
-            "freshness" => question.freshness = value.clone(),
-            "threshold" => question.threshold = Some(value.parse().map_err(|_| unread())?),
-            "limit" => question.limit = value.parse().map_err(|_| unread())?,
+            "name" => query.name = value.clone(),
+            "birth_date" => query.birth_date = value.clone(),
+            "nationality" => query.nationality = value.clone(),
+            "document" => query.document = value.clone(),
+            "plate" => query.plate = value.clone(),
+            "registration" => query.registration = value.clone(),
+            "mrz" => query.mrz = licence::as_then_read(value),
+            "redress_number" => query.redress_number = value.clone(),
+            "freshness" => query.freshness = value.clone(),
+            "threshold" => query.threshold = Some(value.parse().map_err(|_| unparsable())?),
+            "limit" => query.limit = value.parse().map_err(|_| unparsable())?,
             // Read by `particulars_of`.
             particulars::SEX | particulars::BIRTH_PLACE => {}
             // Parts of the answer.
@@ -136,7 +136,7 @@ pub(crate) fn query_from_terms(terms: &[Term]) -> Result<v1::ScreenRequest, Stri
             _ => return Err(format!("this software version does not know the field `{field}`")),
         }
     }
-    Ok(question)
+    Ok(query)
 }
 
 audit_terms! {
@@ -173,7 +173,7 @@ audit_terms! {
 
 impl AuditTerms for v1::CompareRequest {
     fn terms(&self) -> Vec<Term> {
-        let question = self.question.iter().flat_map(AuditTerms::terms);
+        let query = self.question.iter().flat_map(AuditTerms::terms);
         let compared = stated([
             ("first", policies_text(&self.first)),
             ("first_sha256", digest(&self.first)),
@@ -181,15 +181,15 @@ impl AuditTerms for v1::CompareRequest {
             ("second_sha256", digest(&self.second)),
             ("as_purpose", self.purpose.clone()),
         ]);
-        question.chain(compared).collect()
+        query.chain(compared).collect()
     }
 }
 
 /// The query's terms and the record.
 impl AuditTerms for v1::ExplainRequest {
     fn terms(&self) -> Vec<Term> {
-        let question = self.question.iter().flat_map(AuditTerms::terms);
-        question.chain(stated([("record", self.record.clone())])).collect()
+        let query = self.question.iter().flat_map(AuditTerms::terms);
+        query.chain(stated([("record", self.record.clone())])).collect()
     }
 }
 
@@ -197,8 +197,8 @@ impl AuditTerms for v1::ExplainRequest {
 /// overlong one is visibly truncated.
 pub(crate) fn redress_number(quoted: &str) -> String {
     let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
-    let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
-    ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
+    let truncated: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
+    ssn::guarded_text(&truncated) + characters.next().map_or("", |_| "...")
 }
 
 #[cfg(test)]
@@ -210,8 +210,8 @@ mod tests {
         let name = format!("  {}  ", "ж".repeat(100_000));
         let terms = v1::ScreenRequest { name, ..Default::default() }.terms();
         assert_eq!(terms.iter().map(|term| term.field.as_str()).collect::<Vec<_>>(), ["name"]);
-        let asked = v1::ScreenRequest { document: " 123-45-6789".into(), ..Default::default() }.terms();
-        assert_eq!((asked[0].field.as_str(), asked[0].value.as_str()), ("document", "***-**-6789"));
+        let masked = v1::ScreenRequest { document: " 123-45-6789".into(), ..Default::default() }.terms();
+        assert_eq!((masked[0].field.as_str(), masked[0].value.as_str()), ("document", "***-**-6789"));
         let explain = v1::ExplainRequest {
             question: Some(v1::ScreenRequest { document: "A1".into(), ..Default::default() }),
             record: "0b".into(),
@@ -237,10 +237,10 @@ mod tests {
             mrz: "P<UTO\nL8".into(),
             redress_number: "7KQ2M9X4TB1".into(),
         };
-        for question in [all.clone(), v1::ScreenRequest::default(), v1::ScreenRequest { threshold: Some(0.0), ..all }] {
-            assert_eq!(query_from_terms(&question.terms()), Ok(question));
+        for query in [all.clone(), v1::ScreenRequest::default(), v1::ScreenRequest { threshold: Some(0.0), ..all }] {
+            assert_eq!(query_from_terms(&query.terms()), Ok(query));
         }
-        let lacks = |question: v1::ScreenRequest| query_from_terms(&question.terms()).expect_err("not all of it");
+        let lacks = |query: v1::ScreenRequest| query_from_terms(&query.terms()).expect_err("not all of it");
         assert!(lacks(v1::ScreenRequest { name: "ж".repeat(1_000), ..Default::default() }).contains("`name`"));
         assert!(lacks(v1::ScreenRequest { document: "123-45-6789".into(), ..Default::default() }).contains("four"));
         let other = Term { field: "iris".into(), value: "x".into() };

@@ -14,7 +14,7 @@ pub(crate) const CHIP_ZONE: &str = "chip_mrz";
 const KEPT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
 
 /// Cuts a list of terms to `KEPT_BYTES_MAX`.
-pub(super) fn kept(terms: Vec<Term>) -> Vec<Term> {
+pub(super) fn within_size_limit(terms: Vec<Term>) -> Vec<Term> {
     let mut bytes = 0;
     let fits = |term: &Term| {
         bytes += term.field.len() + term.value.len();
@@ -24,9 +24,9 @@ pub(super) fn kept(terms: Vec<Term>) -> Vec<Term> {
 }
 
 /// One traveller's fields, as typed or scanned.
-fn traveller(place: usize, it: &v1::Traveller) -> Vec<(&'static str, String)> {
+fn traveller(index: usize, it: &v1::Traveller) -> Vec<(&'static str, String)> {
     vec![
-        (TRAVELLER, (place + 1).to_string()),
+        (TRAVELLER, (index + 1).to_string()),
         ("mrz", licence::condensed(&it.mrz)),
         ("name", it.name.trim().to_string()),
         ("birth_date", it.birth_date.trim().to_string()),
@@ -50,7 +50,7 @@ impl AuditTerms for v1::InspectRequest {
             ("conveyance", self.conveyance.trim().to_string()),
         ];
         let travellers = self.travellers.iter().take(TRAVELLERS_MAX).enumerate();
-        kept(stated(of_all.into_iter().chain(travellers.flat_map(|(place, it)| traveller(place, it)))))
+        within_size_limit(stated(of_all.into_iter().chain(travellers.flat_map(|(index, it)| traveller(index, it)))))
     }
 }
 
@@ -72,8 +72,8 @@ impl AuditTerms for v1::DisposeRequest {
             ("conveyance", self.conveyance.trim().to_string()),
         ];
         let nobody = v1::Traveller::default();
-        let decided = |(place, it): (usize, &v1::Disposition)| {
-            let mut fields = traveller(place, it.traveller.as_ref().unwrap_or(&nobody));
+        let decided = |(index, it): (usize, &v1::Disposition)| {
+            let mut fields = traveller(index, it.traveller.as_ref().unwrap_or(&nobody));
             fields.extend([
                 ("disposition", it.disposition.clone()),
                 ("class_of_admission", it.class_of_admission.clone()),
@@ -84,7 +84,7 @@ impl AuditTerms for v1::DisposeRequest {
             fields
         };
         let travellers = self.travellers.iter().take(TRAVELLERS_MAX).enumerate();
-        kept(stated(of_all.into_iter().chain(travellers.flat_map(decided))))
+        within_size_limit(stated(of_all.into_iter().chain(travellers.flat_map(decided))))
     }
 }
 
@@ -102,18 +102,18 @@ impl AuditTerms for v1::FindRequest {
 
 /// Adds the chip's zone of each traveller to the terms of a query to partners.
 pub(crate) fn add_chip_zones(terms: &mut Vec<Term>, zones: &[String]) {
-    for (place, zone) in (1_u16..).zip(zones) {
-        add_terms(terms, place, stated([(CHIP_ZONE, zone.clone())]));
+    for (position, zone) in (1_u16..).zip(zones) {
+        add_terms(terms, position, stated([(CHIP_ZONE, zone.clone())]));
     }
 }
 
 /// Adds terms to those of the traveller at a position from 1. They must be in that traveller's section, because
 /// redaction hides a document's terms traveller by traveller.
-pub(crate) fn add_terms(terms: &mut Vec<Term>, place: u16, own: Vec<Term>) {
-    let place = place.to_string();
-    if let Some(start) = terms.iter().position(|term| term.field == TRAVELLER && term.value == place) {
+pub(crate) fn add_terms(terms: &mut Vec<Term>, position: u16, added: Vec<Term>) {
+    let position = position.to_string();
+    if let Some(start) = terms.iter().position(|term| term.field == TRAVELLER && term.value == position) {
         let others = terms.split_off(start + 1);
-        terms.extend(own.into_iter().chain(others));
+        terms.extend(added.into_iter().chain(others));
     }
 }
 

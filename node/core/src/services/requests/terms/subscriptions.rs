@@ -4,7 +4,7 @@ use model::audit::event::{TRAVELLER, Term};
 use model::screening::subscription::PART_QUERIES_MAX;
 use proto::v1;
 
-use crate::services::requests::terms::primary::kept;
+use crate::services::requests::terms::primary::within_size_limit;
 use crate::services::requests::terms::{AuditTerms, stated};
 
 /// Records every query, so that a search of the log finds the user who subscribed to a person.
@@ -16,6 +16,6 @@ impl AuditTerms for v1::AddSubscriptionRowsRequest {
             terms.extend(stated([(TRAVELLER, row.to_string())]));
             terms.extend(query.terms());
         }
-        kept(terms)
+        within_size_limit(terms)
     }
 }

@@ -42,18 +42,18 @@ pub struct ChipCheck {
 impl Check for ChipCheck {
     async fn run(&self, inspection: &Inspection<'_>, _earlier: &Report) -> Vec<(u16, Finding)> {
         let mut findings = Vec::new();
-        for (whom, Checked { chip, seals, flags, .. }) in (1_u16..).zip(inspection.scans) {
-            findings.push((whom, Finding::Scans { chip: chip.clone(), seals: seals.clone() }));
-            findings.extend(flags.iter().map(|flag| (whom, Finding::of_flag(*flag, Flag::ScanUnreadable))));
+        for (position, Checked { chip, seals, flags, .. }) in (1_u16..).zip(inspection.scans) {
+            findings.push((position, Finding::Scans { chip: chip.clone(), seals: seals.clone() }));
+            findings.extend(flags.iter().map(|flag| (position, Finding::of_flag(*flag, Flag::ScanUnreadable))));
         }
         let &Inspection { admitted, occasion, party, round, .. } = inspection;
         if !self.groups.get(GroupId::Directory).is_ok_and(|it| it.machine().level().has(Feature::LastingFindings)) {
             return findings;
         }
-        for (whom, crossings) in (1_u16..).zip(&round.crossings).take(party.travellers.len()) {
+        for (position, crossings) in (1_u16..).zip(&round.crossings).take(party.travellers.len()) {
             for seen in crossings.as_deref().unwrap_or_default() {
                 if seen.crossing.encounter != occasion.encounter && self.was_forged(admitted, &seen.crossing).await {
-                    findings.push((whom, Finding::Flag(Flag::EarlierForgery)));
+                    findings.push((position, Finding::Flag(Flag::EarlierForgery)));
                     break;
                 }
             }

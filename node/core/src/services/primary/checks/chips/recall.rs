@@ -123,18 +123,18 @@ impl RecentExaminations {
 /// Matches the findings of an examination to the travellers of a decision. A traveller whose details were edited is
 /// matched by position if the party has the same size; otherwise the findings may belong to any unmatched traveller.
 fn assigned(examined: &[ScanFindings], mut now: Vec<ScanFindings>) -> Vec<ScanFindings> {
-    let is_whole = examined.len() == now.len();
+    let is_same_size = examined.len() == now.len();
     let mut newcomers = Vec::from_iter(0..now.len());
-    newcomers.retain(|at| examined.iter().all(|then| !now[*at].is_same_traveller(then)));
-    for (position, then) in examined.iter().enumerate() {
-        let mut places = Vec::from_iter((0..now.len()).filter(|at| now[*at].is_same_traveller(then)));
-        if places.is_empty() {
-            places.clone_from(&newcomers);
+    newcomers.retain(|at| examined.iter().all(|earlier| !now[*at].is_same_traveller(earlier)));
+    for (position, earlier) in examined.iter().enumerate() {
+        let mut matches = Vec::from_iter((0..now.len()).filter(|at| now[*at].is_same_traveller(earlier)));
+        if matches.is_empty() {
+            matches.clone_from(&newcomers);
         }
-        if is_whole && places.contains(&position) {
-            places = vec![position];
+        if is_same_size && matches.contains(&position) {
+            matches = vec![position];
         }
-        places.into_iter().for_each(|at| now[at].add(then));
+        matches.into_iter().for_each(|at| now[at].add(earlier));
     }
     now
 }
@@ -179,15 +179,15 @@ impl ChipCheck {
             return false;
         }
         let Some(examined) = Box::pin(self.examination(admitted, crossing.encounter)).await else { return true };
-        let own = ScanFindings {
+        let of_crossing = ScanFindings {
             number: crossing.document.as_ref().map(|it| normalise_number(&it.number)),
             person: crossing.name.as_deref().and_then(sorted_words).zip(Some(crossing.birth_date)),
             ..ScanFindings::default()
         };
         // If the officer edited the traveller's details before the decision, the crossing matches no examined
         // traveller. Then the findings of the whole party count.
-        let is_known = examined.iter().any(|it| it.is_same_traveller(&own));
-        let candidates = examined.iter().filter(|it| !is_known || it.is_same_traveller(&own));
+        let is_known = examined.iter().any(|it| it.is_same_traveller(&of_crossing));
+        let candidates = examined.iter().filter(|it| !is_known || it.is_same_traveller(&of_crossing));
         candidates.flat_map(|it| &it.flags).any(|flag| flag.state() == State::Refer)
     }
 
@@ -224,20 +224,20 @@ impl ChipCheck {
     async fn examination_in(
         &self,
         log: &Group,
-        is_alone: bool,
+        on_island: bool,
         encounter: RequestId,
         wait: Duration,
     ) -> Result<Option<Vec<ScanFindings>>, ApiError> {
-        if !is_alone && is_in_reach(log) {
+        if !on_island && is_in_reach(log) {
             // Ignore a failure to catch up: a lagging replica may still have the event.
             log.linearize(wait / 2).await.ok();
         }
         let since = Some(encounter.time().before(CLOCK_SLACK_MS));
-        let (_, range) = query_log(log, is_alone, LogPeriod { since, until: None, with_late: false }).await?;
+        let (_, range) = query_log(log, on_island, LogPeriod { since, until: None, with_late: false }).await?;
         let token = self.records.keys().ring().asked(&Subject::Record(RecordId(encounter.0)));
         // Later events also have the token if a user searched for the id.
         let page = LogPage { ways: vec![FoundBy::Token(token)], range, order: Order::OldestFirst, limit: 16 };
-        for (index, stored) in query_log(log, is_alone, page).await?.rows {
+        for (index, stored) in query_log(log, on_island, page).await?.rows {
             let (leaf, Some(payload)) = self.reader.decrypt_event(index, &stored)? else { continue };
             let header = &leaf.header;
             if (header.id, header.kind(), header.verdict())
@@ -255,10 +255,10 @@ fn noted_in(Party { travellers, also_shown, .. }: Party, payload: &EventPayload)
     let (flags, mut noted) = (Flags::from_terms(&payload.terms), Vec::new());
     let (_, rows) = Evidence::split(payload.inspected.as_deref().unwrap_or_default());
     let mut evidence = BTreeMap::from_iter(rows.iter().filter_map(Evidence::of_row));
-    for ((place, input), also_shown) in (1_u16..).zip(&travellers).zip(also_shown) {
-        let own = flags.raised.iter().filter(|(whom, flag)| *whom == place && flag.is_from_scan());
-        let Evidence { chip, seals, .. } = evidence.remove(&usize::from(place - 1)).unwrap_or_default();
-        let found = ScanFindings::new(&input.presented, also_shown, own.map(|(_, flag)| *flag).collect());
+    for ((position, input), also_shown) in (1_u16..).zip(&travellers).zip(also_shown) {
+        let scan_flags = flags.raised.iter().filter(|(flagged, flag)| *flagged == position && flag.is_from_scan());
+        let Evidence { chip, seals, .. } = evidence.remove(&usize::from(position - 1)).unwrap_or_default();
+        let found = ScanFindings::new(&input.presented, also_shown, scan_flags.map(|(_, flag)| *flag).collect());
         noted.push(found.with_faults(chip.as_ref(), &seals));
     }
     noted

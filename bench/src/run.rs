@@ -281,7 +281,7 @@ impl Run<'_> {
 
 /// The directory of this program.
 fn program_dir() -> Result<PathBuf, BenchError> {
-    let executable = std::env::current_exe().map_err(|source| BenchError::Io { place: "own program".into(), source })?;
+    let executable = std::env::current_exe().map_err(|source| BenchError::Io { place: "this executable".into(), source })?;
     Ok(executable.parent().map(Path::to_path_buf).unwrap_or_default())
 }
 

@@ -292,7 +292,7 @@ pub fn find(name: &str) -> Result<Bug> {
     let found = Bug::all().find(|bug| bug.name() == name);
     found.ok_or_else(|| {
         let names: Vec<&str> = Bug::all().map(|bug| bug.name()).collect();
-        format!("there is no known bug `{name}`; there are {}", names.join(", ")).into()
+        format!("no injected bug is named `{name}`; choose from {}", names.join(", ")).into()
     })
 }
 

@@ -36,7 +36,7 @@ pub enum GroupError {
     )]
     NoRoom { node: NodeId },
     /// The command is not one that may be proposed.
-    #[error("a command for {group} does not fit: {reason}")]
+    #[error("a command for {group} was refused: {reason}")]
     Refused { group: GroupId, reason: String },
     /// This node has no replica of the group.
     #[error("this node has no replica of {group}")]

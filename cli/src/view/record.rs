@@ -136,7 +136,7 @@ impl Life {
             }
         }
         if !self.holds.is_empty() {
-            let _ = writeln!(text, "  {:<14} {}", "Kept for", self.holds.join(", "));
+            let _ = writeln!(text, "  {:<14} {}", "Legal holds", self.holds.join(", "));
         }
     }
 }

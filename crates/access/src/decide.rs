@@ -64,7 +64,8 @@ impl Bundle {
 
     fn evaluate(&self, policies: &PolicySet, caller: &Caller, request: &Request) -> Result<Verdict, String> {
         if request.act.is_to_record() != request.object.is_some() {
-            return Err(format!("`{}` with a record or without one", request.act.name()));
+            let problem = if request.act.is_to_record() { "needs a record" } else { "does not apply to a record" };
+            return Err(format!("the action `{}` {problem}", request.act.name()));
         }
         let action = self.vocabulary.action(request.act).ok_or("the action is unknown")?;
         let record = request.object.as_ref().map(|object| self.vocabulary.record(object)).transpose()?;

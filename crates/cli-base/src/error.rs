@@ -29,7 +29,7 @@ Exit codes:
   4  unavailable: no endpoint answered in time; try again
   5  outcome unknown: the change may have happened; retry a write with the request id shown, or a membership change
      after checking `cluster members`
-  6  verification failed: the audit log was altered or is inconsistent
+  6  verification failed: an audit log, document, trust file or handover did not pass its checks
   7  refused by an access rule or the current state, such as a stale version";
 
 /// Why a command failed.

@@ -28,7 +28,7 @@ pub struct RawLeaf {
 /// What is wrong with a leaf.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChainError {
-    #[error("leaf {expected} is missing: leaf {found} follows leaf {expected} - 1")]
+    #[error("leaf {expected} is missing: found leaf {found} in its place")]
     Gap { expected: u64, found: u64 },
     /// The payload is gone before the end of its retention period.
     #[error("the payload of leaf {index} is missing")]

@@ -107,7 +107,7 @@ fn read_log(
             return Err(wrong(format!("event {index} is not in hexadecimal")));
         };
         let raw = RawLeaf { index, leaf, payload };
-        chain.push(&raw).map_err(|error| wrong(format!("event {index} was altered: {error}")))?;
+        chain.push(&raw).map_err(|error| wrong(format!("event {index} failed verification: {error}")))?;
         each(&raw);
     }
     if chain.size() != head.size {

@@ -24,7 +24,7 @@ pub fn verify(incoming: &Path, manifest: &Manifest) -> Result<()> {
             fs::remove_file(&path).map_err(|error| broken("removing a file", &path, error))?;
         }
     }
-    wrong.map_or(Ok(()), |name| Err(StorageError::Snapshot(format!("{name} does not have its digest"))))
+    wrong.map_or(Ok(()), |name| Err(StorageError::Snapshot(format!("{name} does not match its digest"))))
 }
 
 /// Reuses identical files from an interrupted transfer. Most of a state's files do not change between checkpoints.

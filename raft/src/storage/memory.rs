@@ -527,7 +527,7 @@ impl StateStore for MemoryStore {
                 }
             }
             if let Some(name) = wrong {
-                return Err(StorageError::Snapshot(format!("{name} does not have its digest")));
+                return Err(StorageError::Snapshot(format!("{name} does not match its digest")));
             }
             let checked = check(&table);
             if checked.is_err() {

@@ -46,6 +46,6 @@ fn verify_and_plan_name_the_objects_that_the_archive_has_lost() {
     std::fs::remove_file(second.unwrap()).unwrap();
     let planned = plan(PLACES);
     assert!(serde_json::from_slice::<Value>(&planned.stdout).is_ok(), "the plan is printed all the same");
-    fails(planned, 3, "1 segments are intact in no place");
+    fails(planned, 3, "1 segments have no intact copy");
     assert_eq!(files_below(&playground.path("scratch")).len(), 0);
 }

@@ -20,10 +20,11 @@ use crate::install::folder::is_folder_name;
 use crate::install::site::Site;
 use crate::install::succession::{NewFolder, Order, expect_successor};
 
-pub(super) const HELP: &str = r#"Run it in the installation's folder, best as the administrator who leaves. It writes admins/NEW with a context, certificate,
-signing key and invitation. Hand that folder over and keep no copy; then another administrator runs `portcullis approve ID`.
-NEW then manages OLD's accounts, and OLD is closed for good. In the standard profile, the people who record standing and approve
-accounts sign too. Needs feature level 15.
+pub(super) const HELP: &str = r#"Run it in the installation's folder, best as the administrator who leaves. It writes admins/NEW with a context,
+certificate, signing key and invitation. Hand that folder over and keep no copy; then another administrator runs
+`portcullis approve ID`.
+NEW then manages OLD's accounts, and OLD is closed permanently. In the standard profile, the people who record
+eligibility (`user standing`) and approve accounts sign too. Needs feature level 15.
 
 JSON: {"proposal","state","summary","changes","needs","folder"}.
 

@@ -391,9 +391,13 @@ async fn form(globals: &Globals, record: String, receipt: Option<String>) -> Res
         Ok(())
     })
     .await?;
-    let ambiguous =
-        || CliError::flag("--receipt", format!("{count} entries match; choose one from `audit disclosure list`"));
-    let entry = found.filter(|_| count == 1).ok_or_else(ambiguous)?;
+    let entry = found.filter(|_| count == 1).ok_or_else(|| {
+        let problem = match count {
+            0 => "no disclosure of this record matches; see `audit disclosure list`".to_string(),
+            _ => format!("{count} disclosures match; choose a receipt from `audit disclosure list`"),
+        };
+        CliError::flag("--receipt", problem)
+    })?;
     let request = v1::CopyRequest { what: format!("DHS-191 {}", entry.receipt), records: vec![args.record] };
     globals.output.show(&Form::new(entry, client.authorise_printout(request).await?), Form::to_text)
 }

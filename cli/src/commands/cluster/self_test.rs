@@ -90,7 +90,7 @@ fn gap(node: &SelfTestNode, within: Duration) -> Option<String> {
     let why = match node.state.as_str() {
         "failed" => "it has failed the test, and gives no GO",
         "unknown" => "it does not answer, or its version has no self-test",
-        "partly-verified" => "some records did not give their advice and may get GO; list them with --findings",
+        "partly-verified" => "some records gave an unexpected result and may get GO; list them with --findings",
         state if state != "verified" || !counts(node.verified_age_ms) => "it has not tested every record",
         _ if !counts(node.index_age_ms) => "it has not compared its search indexes with its records",
         _ if node.has_peers && !counts(node.peers_age_ms) => "it has not compared its records with another node's",

@@ -238,7 +238,7 @@ impl User {
         if let (Some(by), Some(capacity)) = (&self.agreed_by, &self.agreed_as) {
             line(&mut text, "Agreed to lift", format!("{by} as {capacity}; a second approval is required"));
         }
-        line(&mut text, "May do nothing", self.lacks.join(", "));
+        line(&mut text, "Blocked by", self.lacks.join(", "));
         self.standing.write(&mut text);
         line(&mut text, "Control officer", one(&self.control_officer));
         line(&mut text, "Supervisors", self.supervisors.join(", "));
@@ -292,7 +292,7 @@ impl Personal {
         for Relation { kind, name, birth_date, document } in &self.relations {
             let born = birth_date.as_ref().map(|date| format!(", born {date}")).unwrap_or_default();
             let document = document.as_ref().map(|number| format!(", passport {number}")).unwrap_or_default();
-            line(text, "Near", format!("{name} ({kind}{born}{document})"));
+            line(text, "Related person", format!("{name} ({kind}{born}{document})"));
         }
     }
 }
@@ -359,7 +359,7 @@ officer  SUSPENDED
   Since            2026-01-02T03:04:05.000Z automatically
   Cause            auto
   Agreed to lift   boss as supervisor; a second approval is required
-  May do nothing   R23 SUSPEND, R04 COURSE
+  Blocked by       R23 SUSPEND, R04 COURSE
   Investigation    bi, adjudicated, until u
   National         yes
   Control officer  sco

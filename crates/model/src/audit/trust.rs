@@ -157,7 +157,7 @@ impl Trust {
             }
             let elsewhere = self.groups.iter().any(|group| group.members.iter().any(|other| other == member));
             if elsewhere || !named.insert(*member) {
-                return Err(format!("`{member}` is a member already, and may be one once"));
+                return Err(format!("`{member}` is already in a group, and can be listed only once"));
             }
         }
         let needed = match needed {
@@ -340,8 +340,8 @@ mod tests {
             ("group g 0 w2\nquorum g", "cannot require"),
             ("group g any\nquorum g", "cannot require"),
             ("group g some w2\nquorum g", "neither a number"),
-            ("group g any w2 w2\nquorum g", "may be one once"),
-            ("group g any w2\ngroup h any w2\nquorum h", "may be one once"),
+            ("group g any w2 w2\nquorum g", "listed only once"),
+            ("group g any w2\ngroup h any w2\nquorum h", "listed only once"),
             ("group w2 any w3\nquorum w2", "is taken"),
             ("group none any w3\nquorum none", "is taken"),
             ("log x\nquorum none", "malformed"),

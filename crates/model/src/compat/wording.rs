@@ -61,6 +61,7 @@ const ERRORS: &[Phrase] = &[
     ("is no class of", "is not a class of"),
     ("without policies nothing is allowed to anybody", "without policies every request is denied"),
     ("stands there twice", "is listed twice"),
+    ("stands twice in the list; the first one counts", "is listed twice; only the first entry is used"),
     ("takes no number of social security", "must not be a Social Security number"),
     ("is none of the Privacy Act", "is not an exception of the Privacy Act"),
     ("is no group; use", "is not a group; use"),

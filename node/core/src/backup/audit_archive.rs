@@ -91,7 +91,7 @@ pub(super) fn check(objects: &Objects, restoring: &Restoring) -> Result<Report> 
     }
     let Findings { segments, bad, lost, .. } = found;
     print_to_stderr(format!(
-        "audit archive: {segments} segments; {bad} are not intact in every place, and {lost} in none"
+        "audit archive: {segments} segments; {bad} have a missing or damaged copy, and {lost} have no intact copy"
     ));
     Ok(Report { logs, found })
 }
@@ -105,12 +105,12 @@ impl Report {
 
     /// Fails if any location lacks an object.
     pub fn expect_whole(&self) -> Result<()> {
-        damaged(self.found.bad, "are not intact in every place")
+        damaged(self.found.bad, "have a missing or damaged copy")
     }
 
     /// Fails if events would be missing after a restore. The cluster repairs one location from the other automatically.
     pub fn expect_readable(&self) -> Result<()> {
-        damaged(self.found.lost, "are intact in no place; the plan is valid, but their events will be unreadable")
+        damaged(self.found.lost, "have no intact copy; the plan is valid, but their events will be unreadable")
     }
 }
 

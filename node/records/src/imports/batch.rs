@@ -109,7 +109,7 @@ impl ImportService {
             }
         };
         let encrypted = self.work.run(move || entries.into_iter().map(encrypt_entry).collect::<Result<Vec<_>, _>>()).await;
-        encrypted.unwrap_or_else(|| Err(ApiError::Internal("sealing a batch panicked".into())))
+        encrypted.unwrap_or_else(|| Err(ApiError::Internal("encrypting a batch panicked".into())))
     }
 
     /// Proposes a share in commands of bounded size.

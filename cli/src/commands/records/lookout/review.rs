@@ -44,7 +44,7 @@ impl Review {
     fn to_line(&self) -> String {
         let Self { id, referrals, unanswered, fruitless, stopped, proposal } = self;
         format!(
-            "{id}  {proposal}: of {referrals} referrals {unanswered} unanswered, {fruitless} let go, {stopped} stopped"
+            "{id}  {proposal}: {referrals} referrals, {unanswered} undecided, {fruitless} released, {stopped} stopped"
         )
     }
 }

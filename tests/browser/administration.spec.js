@@ -349,7 +349,7 @@ test("an auditor reviews a queued sign of misuse @full", async ({ page, signIn, 
   await check("audit-queue-open");
   await row.getByLabel("What you found").fill("A test of the readers");
   await row.getByRole("button", { name: "Mark as reviewed" }).click();
-  await expect(page.getByText("The sign is marked as reviewed.").first()).toBeVisible();
+  await expect(page.getByText("The finding is marked as reviewed.").first()).toBeVisible();
   await follow("Reviewed in the last 90 days");
   await shows("A test of the readers");
 });

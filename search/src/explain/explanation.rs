@@ -154,11 +154,11 @@ fn reason(query: &Query, outcome: Outcome, score: Score, bound: Option<Score>, w
     let threshold = fraction(query.threshold);
     match (outcome, bound) {
         (Outcome::NoCandidate, _) if query.name.is_none() => {
-            "no number of the question is a number of the record".to_string()
+            "no number in the query equals a number of the record".to_string()
         }
         (Outcome::NoCandidate, _) if words.is_empty() => "the record has no name".to_string(),
         (Outcome::NoCandidate, _) if words.iter().all(|word| word.found.is_empty()) => {
-            "no word of the question has a key in common with a word of the record".to_string()
+            "no word in the query shares a search key with a word of the record".to_string()
         }
         (Outcome::NoCandidate, _) if words.iter().all(|word| word.bits == 0) => {
             "the words that have a key in common are too far apart to say anything".to_string()
@@ -167,7 +167,7 @@ fn reason(query: &Query, outcome: Outcome, score: Score, bound: Option<Score>, w
         (Outcome::NoCandidate, Some(bound)) => {
             format!("by its words it scores {} at most, below the threshold {threshold}", fraction(bound))
         }
-        (Outcome::BelowThreshold, _) if score == Score::default() => "nothing speaks for it".to_string(),
+        (Outcome::BelowThreshold, _) if score == Score::default() => "there is no evidence of a match".to_string(),
         (Outcome::BelowThreshold, _) => {
             let shortfall = Score::from_parts(query.threshold.parts().saturating_sub(score.parts()));
             format!("it scores {}, {} below the threshold {threshold}", fraction(score), fraction(shortfall))

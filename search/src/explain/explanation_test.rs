@@ -62,7 +62,7 @@ fn a_hit_is_explained_word_by_word() {
 fn a_miss_explains_what_is_missing() {
     let far = explained(&name_query("Peter Quux"), &record(&["Ayman Zawahiri"], None, None));
     assert_eq!((far.outcome, far.score), (Outcome::NoCandidate, Score::default()));
-    assert_eq!(far.reason, "no word of the question has a key in common with a word of the record");
+    assert_eq!(far.reason, "no word in the query shares a search key with a word of the record");
     assert!(far.words.iter().all(|word| word.found.is_empty() && word.bits == 0), "{:?}", far.words);
 
     let frequent = explained(&name_query("Mohammed Hassan"), &record(&["Mohammed Rashid"], None, None));
@@ -74,7 +74,7 @@ fn a_miss_explains_what_is_missing() {
 
     let number = Query { document: Some("Z1".into()), name: None, ..name_query("") };
     let number = explained(&number, &record(&["Ayman Zawahiri"], None, Some("Z2")));
-    assert_eq!(number.reason, "no number of the question is a number of the record");
+    assert_eq!(number.reason, "no number in the query equals a number of the record");
 
     let unnamed = explained(&name_query("Peter Quux"), &record(&[], None, Some("Z2")));
     assert_eq!(unnamed.reason, "the record has no name");

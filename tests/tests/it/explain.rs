@@ -70,7 +70,7 @@ async fn a_miss_is_explained() {
 
     let far = explain(&["Peter", "Quux"], &record);
     assert_eq!((&far["outcome"], &far["score"], &far["rank"]), (&json!("no-candidate"), &json!(0.0), &json!(null)));
-    assert_eq!(far["reason"], "no word of the question has a key in common with a word of the record");
+    assert_eq!(far["reason"], "no word in the query shares a search key with a word of the record");
     assert_eq!(far["words"][0], json!({ "asked": "Peter", "found": null, "bits": 0 }));
 
     // Half of the name scores something, and would score more with the record's date of birth.

@@ -76,7 +76,7 @@ fn gap_of(source: &str, record: &str, error: &ApiError) -> PhotographGap {
         }
         _ => {
             tracing::info!(source, code = error.code(), "cannot read a photograph");
-            ("unavailable", "Any photograph is out of reach. Try again.")
+            ("unavailable", "The photographs cannot be read now. Try again.")
         }
     };
     gap(source, record, code, text)

@@ -63,7 +63,7 @@ impl InterfaceService {
             // After a restore, the cluster may know that the record was purged but not which version the sender last
             // delivered, so it cannot tell whether this item is new.
             Some(_) if is_purged && last.is_none() => {
-                return Err(Invalid::new("reference", "names a purged record; send news under another".into()).into());
+                return Err(Invalid::new("reference", "names a purged record; use a new reference".into()).into());
             }
             _ => {}
         }

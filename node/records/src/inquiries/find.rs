@@ -47,7 +47,7 @@ const SOME_RECORDS: &str = "some subject records and travel documents";
 const PARTIAL: &str = "part of the records did not answer in time: ask again";
 const MORE_LOOKOUTS: &str = "lookouts after the 100 most severe: narrow the query";
 const NO_KEY: &str = "crossings: they are found by a name, a full date of birth, a document or a plate";
-const NO_HISTORY: &str = "crossings and queries: they take the function query-history";
+const NO_HISTORY: &str = "crossings and queries: they need the function query-history";
 
 fn kinds_of(requested: &[String]) -> Result<Vec<Kind>, Invalid> {
     let all = Kind::all();

@@ -51,7 +51,7 @@ async fn load(cx: &Cx) -> Result<View, Error> {
 pub async fn submit(cx: Cx) -> Reply {
     let request = v1::ReviewFindingRequest { id: cx.form().get("id").into(), note: cx.form().get("note").into() };
     match cx.send(finding_queue::REVIEW, request).await {
-        Ok(_) => cx.done("/audit/queue", "The sign is marked as reviewed."),
+        Ok(_) => cx.done("/audit/queue", "The finding is marked as reviewed."),
         Err(error) if error.interrupts() => Err(error),
         Err(error) => {
             let values = load(&cx).await?;

@@ -102,7 +102,9 @@ where
 
 async fn feed(actor: &Actor, import: &str, document: v1::TravelDocument) -> Result<v1::ImportProgress, ClientError> {
     let mut session = actor.client.feed_document_changes("visas", import).await?;
-    session.send(vec![v1::DocumentEntry { row: 1, source_ref: document.number.clone(), document: Some(document) }]).await?;
+    session
+        .send(vec![v1::DocumentEntry { row: 1, source_ref: document.number.clone(), document: Some(document) }])
+        .await?;
     session.acknowledged().await?;
     session.finish().await
 }
@@ -132,7 +134,7 @@ pub(crate) fn start_lanes(actor: &Actor) {
     }
 }
 
-/// The advice, the reasons, and whether there is a gap.
+/// The codes of a verdict's reasons and advice, followed by [`GAP`] if the answer is incomplete.
 fn words(answer: v1::InspectResponse) -> Answer {
     let is_incomplete = answer.travellers.iter().any(|it| it.stay.as_ref().is_some_and(|stay| stay.incomplete));
     let gap = (is_incomplete || !answer.unchecked.is_empty()).then(|| GAP.to_string());

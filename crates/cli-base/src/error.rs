@@ -29,7 +29,7 @@ Exit codes:
   4  unavailable: no endpoint answered in time; try again
   5  outcome unknown: the change may have happened; retry a write with the request id shown, or a membership change
      after checking `cluster members`
-  6  verification failed: the audit log was altered or is inconsistent
+  6  verification failed: an audit log, document, trust file or handover did not pass its checks
   7  refused by an access rule or the current state, such as a stale version";
 
 /// Why a command failed.
@@ -122,8 +122,8 @@ impl CliError {
             && let Some(flag) = flag_of(field, arguments)
         {
             // The index tells which of several values is wrong.
-            let place = if field.replace("[0]", "").contains('[') { format!(" ({field})") } else { String::new() };
-            return format!("{prefix}: {flag}{place}: {reason}");
+            let field_note = if field.replace("[0]", "").contains('[') { format!(" ({field})") } else { String::new() };
+            return format!("{prefix}: {flag}{field_note}: {reason}");
         }
         line
     }

@@ -90,8 +90,8 @@ fn read_log(
     let mut line = Vec::new();
     let mut next = |line: &mut Vec<u8>| {
         line.clear();
-        let taken = out.by_ref().take(4 * MESSAGE_BYTES_MAX as u64).read_until(b'\n', line);
-        taken.map_err(|error| CliError::io("portcullis-node", error))
+        let length = out.by_ref().take(4 * MESSAGE_BYTES_MAX as u64).read_until(b'\n', line);
+        length.map_err(|error| CliError::io("portcullis-node", error))
     };
     next(&mut line)?;
     let head: Head = serde_json::from_slice(&line).map_err(|error| wrong(format!("the directory's log: {error}")))?;
@@ -107,7 +107,7 @@ fn read_log(
             return Err(wrong(format!("event {index} is not in hexadecimal")));
         };
         let raw = RawLeaf { index, leaf, payload };
-        chain.push(&raw).map_err(|error| wrong(format!("event {index} was altered: {error}")))?;
+        chain.push(&raw).map_err(|error| wrong(format!("event {index} failed verification: {error}")))?;
         each(&raw);
     }
     if chain.size() != head.size {

@@ -164,7 +164,8 @@ fn expired_and_abandoned_requests_are_still_audited() {
             events(&channel).await.iter().any(is)
         };
         until("an expired query is audited", async || {
-            let mut hurried = officer_request(v1::ScreenRequest { name: "Casimir Dolgorukov".into(), ..Default::default() });
+            let mut hurried =
+                officer_request(v1::ScreenRequest { name: "Casimir Dolgorukov".into(), ..Default::default() });
             hurried.set_timeout(Duration::from_millis(15));
             ScreeningClient::new(channel.clone()).screen(hurried).await.unwrap_err();
             failed("query", "deadline", "Casimir Dolgorukov").await
@@ -178,7 +179,7 @@ fn expired_and_abandoned_requests_are_still_audited() {
         disks.iter().for_each(crate::cluster::Disk::shut);
         let mut records = LookoutsClient::new(channel.clone());
         tokio::select! {
-            answer = records.create(officer_request(create("Delphine Okonjo"))) => panic!("no disk takes it: {answer:?}"),
+            answer = records.create(officer_request(create("Delphine Okonjo"))) => panic!("no disk syncs: {answer:?}"),
             () = until("the write is under way", async || (1..=3).any(|node| entries(node) != before)) => {}
         }
         // Keep the disks blocked until the node notices. Otherwise the write would complete and be audited as usual.

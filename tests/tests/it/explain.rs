@@ -47,8 +47,8 @@ async fn a_hit_is_explained_word_by_word() {
     playground.indexed();
     let explanation = cli.json(&["explain", "Гончаренко", "Александр", "--record", &honcharenko]);
     assert_eq!((&explanation["outcome"], &explanation["indexed"]), (&json!("found"), &json!(true)), "{explanation}");
-    let met = words(&explanation["explanation"]);
-    assert_eq!(met[0], word("Гончаренко", "Honcharenko", "transliteration"), "{met:?}");
+    let word_matches = words(&explanation["explanation"]);
+    assert_eq!(word_matches[0], word("Гончаренко", "Honcharenko", "transliteration"), "{word_matches:?}");
 
     // The audit log records it as an explanation.
     let receipt = explanation["audit"]["receipt"].as_str().unwrap();
@@ -70,7 +70,7 @@ async fn a_miss_is_explained() {
 
     let far = explain(&["Peter", "Quux"], &record);
     assert_eq!((&far["outcome"], &far["score"], &far["rank"]), (&json!("no-candidate"), &json!(0.0), &json!(null)));
-    assert_eq!(far["reason"], "no word of the question has a key in common with a word of the record");
+    assert_eq!(far["reason"], "no word in the query shares a search key with a word of the record");
     assert_eq!(far["words"][0], json!({ "asked": "Peter", "found": null, "bits": 0 }));
 
     // Half of the name scores something, and would score more with the record's date of birth.

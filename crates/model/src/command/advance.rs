@@ -45,8 +45,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             Ok(before) => before,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let taken = stamp(context, envelope).and_then(|stamp| may_take(&before, step, &stamp.by).map(|()| stamp));
-        let stamp = match taken {
+        let checked = stamp(context, envelope).and_then(|stamp| may_take(&before, step, &stamp.by).map(|()| stamp));
+        let stamp = match checked {
             Ok(stamp) => stamp,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -92,7 +92,7 @@ fn may_take(record: &StoredRecord, step: Step, by: &UserId) -> Result<(), Refusa
 }
 
 fn no_such_step(record: &StoredRecord, step: Step, has_edit: bool) -> Refusal {
-    let stage = record.header.life.primary.as_ref().map(|place| place.stage.code()).unwrap_or_default();
+    let stage = record.header.life.primary.as_ref().map(|primary| primary.stage.code()).unwrap_or_default();
     let hint = if has_edit && step == Step::Approve { "; its pending edit needs `lookout approve-edit`" } else { "" };
     Refusal::new(RefusalCode::WrongState, format!("there is no `{step}` of a lookout that is `{stage}`{hint}"))
 }

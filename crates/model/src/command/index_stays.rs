@@ -49,7 +49,8 @@ pub fn decide(view: &dyn View, context: Context, IndexStays { missing, completes
     for MissingToken { id, version, token } in missing {
         let Some(mut record) = RECORDS.read(view, &(Dataset::Niis, Slotted(*id)))? else { continue };
         let header = &mut record.header;
-        let is_as_scanned = (header.kind, header.state, header.version) == (RecordKind::I94, RecordState::Active, *version);
+        let is_as_scanned =
+            (header.kind, header.state, header.version) == (RecordKind::I94, RecordState::Active, *version);
         if let Some(position) = Timed::of(header).filter(|_| is_as_scanned && !header.tokens.contains(token)) {
             header.tokens.push(*token);
             header.tokens.sort_unstable();

@@ -9,8 +9,9 @@ use crate::command::spec::Disk::{Bulk, Small};
 use crate::command::spec::Retry::{Reapplied, Remembered};
 use crate::command::spec::of_bundle;
 use crate::command::{
-    Command, advance, approve_override, carry_changes, correct_crossing, edit_lookout, entry_rules, index_stays, island, loosen,
-    people, pointers, proposal, record_override, recovery, repair, retention, source_limit, time, trust,
+    Command, advance, approve_override, carry_changes, correct_crossing, edit_lookout, entry_rules, index_stays,
+    island, loosen, people, pointers, proposal, record_override, recovery, repair, retention, source_limit, time,
+    trust,
 };
 
 commands! {

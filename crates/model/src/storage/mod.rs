@@ -30,9 +30,9 @@ mod slot_rows;
 pub mod station;
 #[cfg(test)]
 mod station_test;
-mod table;
 #[doc(hidden)]
 pub mod stay_index;
+mod table;
 pub mod tables;
 #[cfg(test)]
 mod tables_test;

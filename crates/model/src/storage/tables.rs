@@ -11,6 +11,7 @@ use super::purges::{PurgeProgress, PurgeStage};
 use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
+use super::stay_index::StayIndex;
 use super::table::Range;
 use super::trust::{TrustHead, TrustItem};
 use super::{HistoryRow, Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
@@ -44,7 +45,6 @@ use crate::base::ids::{
     SlotId, SourceList, Token, UserId,
 };
 use crate::base::time::UnixMillis;
-use super::stay_index::StayIndex;
 use crate::cluster::info::{ClusterInfo, NodeInfo};
 use crate::cluster::island::{Authorisation, Chain, Drill, Episode, Unjudged};
 use crate::cluster::layout::{Layout, WatchMarks};

@@ -53,9 +53,7 @@ pub(super) fn effects(state: State<'_>, change: &Change) -> Result<Vec<String>> 
         }
         Change::EntryRules((RulesChange::Declare(_), _)) => Vec::new(),
         Change::EntryRules((RulesChange::Clear(_), _)) => {
-            vec![
-                "WARNING: a traveller who lacks such a paper then gets GO, until a feed delivers a valid one.".into(),
-            ]
+            vec!["WARNING: a traveller who lacks such a paper then gets GO, until a feed delivers a valid one.".into()]
         }
         Change::SourceLimit((_, _, percent)) => {
             vec![format!("One importer can then remove or weaken {percent}% of its entries a day without approval.")]

@@ -76,7 +76,7 @@ impl IslandService {
         admitted: &Admitted,
         request: message::MarkLateHitRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let (own, port) = (request_id(&request.request_id)?, &admitted.caller.port);
+        let (id_of_request, port) = (request_id(&request.request_id)?, &admitted.caller.port);
         let (id, outcome) = (request.id, request.outcome);
         let chosen = Outcome::from_exact_code(&outcome)
             .ok_or_else(|| codes("outcome", Outcome::ALL.iter().map(|it| it.code())))?;
@@ -92,8 +92,10 @@ impl IslandService {
             let mark = Mark { outcome, by: admitted.caller.user.to_string(), at: admitted.at.rfc3339_seconds() };
             batch.put_json(marks(port), &id, Expect::Any, &mark, Some(admitted.at.after(MARK_KEPT_MS)))?;
         }
-        let changed =
-            self.writer.write_entries_audited(admitted, MARK.kind, own, request_bytes.as_bytes(), batch).await?;
+        let changed = self
+            .writer
+            .write_entries_audited(admitted, MARK.kind, id_of_request, request_bytes.as_bytes(), batch)
+            .await?;
         Ok(Released::by_outbox(&changed, Vec::new()))
     }
 }

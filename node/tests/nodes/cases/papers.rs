@@ -86,7 +86,7 @@ fn a_later_visa_from_the_feed_that_revoked_one_ends_the_referral_everywhere() {
 }
 
 #[test]
-fn of_a_hidden_visa_the_lane_learns_only_that_it_is_revoked() {
+fn the_lane_learns_only_that_a_hidden_visa_is_revoked() {
     let others = [Dataset::Bci, Dataset::Niis];
     let cluster = Cluster::staffed_by(&[
         ("ann", General, &[RecordCreate, DocumentFeed], Dataset::ALL),

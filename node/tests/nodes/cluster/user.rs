@@ -4,8 +4,8 @@ use proto::v1;
 use proto::v1::paper_feed_request::Step;
 use serde_json::Value;
 
-use super::{Cluster, new_id};
 use super::people::Person;
+use super::{Cluster, new_id};
 
 /// Calls node 1, on a new connection each time so that the node may restart in between.
 pub struct User<'a>(pub &'a Cluster, pub Person);

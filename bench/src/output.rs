@@ -62,7 +62,7 @@ impl Drop for Window {
     }
 }
 
-/// Columns of equal width under a title: names to the left, figures to the right.
+/// Aligned columns under a title: names to the left, figures to the right.
 pub fn table<const N: usize>(title: &str, head: [&str; N], rows: &[[String; N]]) -> String {
     let mut table = Table::new();
     table.load_preset(presets::NOTHING).set_header(head).add_rows(rows);

@@ -27,7 +27,7 @@ struct Inner {
     /// For each manifest, the value of `owner_read_ms` when it was written.
     begun_ms: BTreeMap<Digest, u64>,
     /// When a node last wrote the members' incarnations to the store.
-    deposited_ms: u64,
+    incarnations_saved_ms: u64,
 }
 
 impl BackupStore {
@@ -36,8 +36,8 @@ impl BackupStore {
     }
 
     /// When a node last wrote the members' incarnations to the store.
-    pub fn deposited_ms(&self) -> u64 {
-        self.inner().deposited_ms
+    pub fn incarnations_saved_ms(&self) -> u64 {
+        self.inner().incarnations_saved_ms
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
@@ -94,7 +94,7 @@ impl node::backup::Vault for BackupStore {
             inner.written_ms.insert(Digest::of(bytes), self.trace.now_ms());
         }
         if name == "INCARNATION" {
-            inner.deposited_ms = self.trace.now_ms();
+            inner.incarnations_saved_ms = self.trace.now_ms();
         }
         inner.files.insert(name.to_string(), bytes.to_vec());
         Ok(())
@@ -121,6 +121,6 @@ impl node::backup::Vault for BackupStore {
     }
 
     fn place(&self) -> String {
-        "the vault".to_string()
+        "the backup store".to_string()
     }
 }

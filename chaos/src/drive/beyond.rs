@@ -62,7 +62,7 @@ impl Driver {
             self.evidence.backed_up(
                 node.id,
                 group.backup_end(),
-                self.backup_stores.get(&node.id).map_or(0, BackupStore::deposited_ms),
+                self.backup_stores.get(&node.id).map_or(0, BackupStore::incarnations_saved_ms),
             );
         }
         for cleared in responses.cleared.drain(..) {

@@ -76,14 +76,14 @@ impl Evidence {
         witness.member_ms.get_or_insert(now);
     }
 
-    /// A node's backup has its log up to this index, and the members' incarnations as of `deposited_ms`.
-    pub fn backed_up(&mut self, node: u64, index: u64, deposited_ms: u64) {
+    /// A node's backup has its log up to this index, and the members' incarnations as of `incarnations_saved_ms`.
+    pub fn backed_up(&mut self, node: u64, index: u64, incarnations_saved_ms: u64) {
         let first_loss_ms = self.losses.first().map_or(u64::MAX, |loss| loss.at_ms);
         let Witness { held, backed_up, .. } = self.node(node);
         for (id, _) in held.iter().filter(|(_, (_, at))| *at <= index) {
             let known_ms = backed_up.entry(*id).or_default();
-            if deposited_ms < first_loss_ms {
-                *known_ms = deposited_ms;
+            if incarnations_saved_ms < first_loss_ms {
+                *known_ms = incarnations_saved_ms;
             }
         }
     }
@@ -208,12 +208,14 @@ mod tests {
 
     #[test]
     fn another_nodes_backup_is_evidence_if_it_is_later_than_the_copy_and_that_node_could_start() {
-        for (deposited_ms, gave_up, is_evidence) in [(7_000, true, true), (6_999, true, false), (7_000, false, false)] {
+        for (incarnations_saved_ms, gave_up, is_evidence) in
+            [(7_000, true, true), (6_999, true, false), (7_000, false, false)]
+        {
             let mut evidence = Evidence::default();
             [1, 2].into_iter().for_each(|node| evidence.applied(node, RecordId([0; 16]), 1, 1_000));
             [1, 2].into_iter().for_each(|node| evidence.copied(node, 5_000));
             evidence.applied(2, ID, 9, 6_000);
-            evidence.backed_up(2, 9, deposited_ms);
+            evidence.backed_up(2, 9, incarnations_saved_ms);
             [1, 2].into_iter().for_each(|node| evidence.lost(node, true, 10_000));
             if gave_up {
                 evidence.stopped_by_itself(2);

@@ -88,7 +88,7 @@ pub(crate) async fn issue(actor: Actor) {
 }
 
 /// Repeats the request that enters a holder's record until it is acknowledged.
-async fn repeat<T, F>(actor: &Actor, holder: &str, request: impl Fn() -> F)
+async fn repeat<T: Clone, F>(actor: &Actor, holder: &str, request: impl Fn() -> F)
 where
     F: Future<Output = Result<T, ClientError>>,
 {

@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn other_text_is_no_token() {
+    fn other_text_is_not_a_token() {
         for text in
             ["", "pcl", "token.txt", "K10abc::server:def", "пароль", format!("{PREFIX}{}", "A".repeat(2_000)).as_str()]
         {

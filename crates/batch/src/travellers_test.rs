@@ -99,7 +99,7 @@ fn a_wallet_is_screened_as_written_and_a_shortened_one_is_never_clear() {
 }
 
 #[test]
-fn a_title_in_a_side_column_is_no_gap_unless_its_query_has_a_number() {
+fn a_title_in_a_side_column_is_not_a_gap_unless_its_query_has_a_number() {
     let named = client::v1::ScreenRequest { name: "PANI".into(), ..Default::default() };
     assert!(has_no_name(&named, "name: is only a title"));
     assert!(!has_no_name(&named, "name: has unreadable characters"));

@@ -112,7 +112,7 @@ fn an_invalid_reference_is_not_shown() {
 }
 
 #[test]
-fn an_end_mark_is_no_row_and_a_list_without_rows_is_an_error() {
+fn an_end_mark_is_not_a_row_and_a_list_without_rows_is_an_error() {
     for text in ["ref,name\n1,One\n\u{1a}", "ref,name\n1,One\n\u{1a}\r\n", "ref,name\n1,One\u{1a}\n"] {
         let (items, error) = read(Format::Csv, text);
         assert!(error.is_none(), "{error:?}");

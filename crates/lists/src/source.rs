@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn an_end_mark_is_no_content() {
+    fn an_end_mark_is_not_content() {
         let block = [b"a\n".as_slice(), &[0x1a; 200]].concat();
         for (bytes, content, marked) in [
             (b"a,b\n".as_slice(), b"a,b\n".as_slice(), false),

@@ -11,7 +11,7 @@ use model::records::record::{Draft, RecordHeader, RecordKind};
 use node_core::gate::Admitted;
 use node_core::records::{CROSSINGS, Heading};
 use node_core::runtime::error::ApiError;
-use node_core::services::cases::stays::class_warning;
+use node_core::services::cases::stays::{class_warning, require_holder_and_end, undecided_finding};
 use node_core::services::cases::summary::is_open_at_callers_port;
 use node_core::services::cases::write::follow_up;
 use node_core::services::reference::Codes;
@@ -43,7 +43,7 @@ impl CaseService {
         header: &RecordHeader,
         case: &Case,
     ) -> Result<(Vec<Draft>, Vec<message::Warning>), ApiError> {
-        let (Details::Secondary(Secondary { crossing, outcome: Some(outcome), .. }), [person]) =
+        let (Details::Secondary(inspection @ Secondary { crossing, outcome: Some(outcome), .. }), [person]) =
             (&case.details, &case.people[..])
         else {
             return Err(ApiError::Internal(format!("inspection {} was closed without an outcome", header.id)));
@@ -62,7 +62,11 @@ impl CaseService {
         let entry =
             Entry { id: crossing_id, crossing: &crossing, at: decided, has_own_term: outcome.admit_until.is_some() };
         let (i94, notes) = Box::pin(self.checked_stay(admitted, entry, outcome.admit_until)).await?;
-        let warnings = Vec::from_iter(notes.into_iter().map(|note| note.warning));
+        let mut warnings = Vec::from_iter(notes.into_iter().map(|note| note.warning));
+        warnings.extend(undecided_finding(inspection, &crossing).map(|number| message::Warning {
+            field: "sign_off".into(),
+            text: format!("admitted although the lane's finding in exam {number} was neither confirmed nor rejected"),
+        }));
         let Some(i94) = i94 else { return Ok((drafts, warnings)) };
         let i94 = Case::new(i94_id, case.port.clone(), case.people.clone(), Details::I94(i94));
         let i94 = Case { encounter: case.encounter, parent: Some(header.id), ..i94 };
@@ -88,19 +92,21 @@ impl CaseService {
         Ok((i94, notes))
     }
 
-    /// Refuses a conclusion that gives no reason for admitting a traveller despite a problem with the visa, the
-    /// remaining days of stay or the entry rules.
+    /// Refuses a conclusion whose I-94 would be incomplete, or that gives no reason for admitting a traveller despite a
+    /// problem with the visa, the remaining days of stay or the entry rules.
     pub(crate) async fn require_reason(&self, admitted: &Admitted, case: &Case) -> Result<(), ApiError> {
         let (Details::Secondary(inspection), [person]) = (&case.details, &case.people[..]) else { return Ok(()) };
-        let Some(outcome) = inspection.outcome.as_ref().filter(|it| it.comment.is_empty() && admitted.requires_reasons)
-        else {
+        let Some(outcome) = inspection.outcome.as_ref().filter(|_| admitted.requires_reasons) else {
             return Ok(());
         };
         let (crossing, until) = (outcome.crossing(inspection.crossing.clone(), person), outcome.admit_until);
         let entry =
             Entry { id: inspection.crossing_id, crossing: &crossing, at: admitted.at, has_own_term: until.is_some() };
-        let (_, notes) = Box::pin(self.checked_stay(admitted, entry, until)).await?;
-        let Some(fault) = notes.into_iter().find(|it| it.needs_reason) else { return Ok(()) };
+        let (i94, notes) = Box::pin(self.checked_stay(admitted, entry, until)).await?;
+        require_holder_and_end(admitted, &crossing, i94.as_ref()).map_err(|error| error.within("conclude"))?;
+        let Some(fault) = notes.into_iter().find(|it| it.needs_reason && outcome.comment.is_empty()) else {
+            return Ok(());
+        };
         let reason = format!("give a reason for this admission: {}", fault.warning.text);
         Err(Invalid::new("conclude.comment", reason).into())
     }

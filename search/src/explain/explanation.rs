@@ -108,7 +108,7 @@ fn by_words(
         record.fingerprints().filter_map(|fingerprint| prepared.may_copy(fingerprint)).min().filter(|_| !conflict);
     let bound = |reading: &Reading| {
         let (found, held) = find_all(reading, &held, record.outline(), tables);
-        let by_words = Some(bound::most(reading, &found, held, conflict)).filter(|name| *name > i32::MIN);
+        let by_words = Some(bound::upper_bound(reading, &found, held, conflict)).filter(|name| *name > i32::MIN);
         by_words.max(slip.map(|slip| prepared.copy_most(slip))).map(|name| prepared.most_with(name, date))
     };
     let bounds = prepared.readings.iter().enumerate().map(|(at, reading)| (bound(reading), std::cmp::Reverse(at)));

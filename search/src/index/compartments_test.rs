@@ -106,7 +106,7 @@ fn expected<'a>(
     query: &PreparedQuery,
 ) -> Vec<Candidate> {
     let found = |(id, (record, _)): (&RecordId, &(Arc<PreparedRecord>, Labels))| {
-        Some(Candidate { id: *id, most: candidate::most(query, record, &tables())? })
+        Some(Candidate { id: *id, most: candidate::upper_bound(query, record, &tables())? })
     };
     let mut expected: Vec<Candidate> = world.filter_map(found).collect();
     expected.sort_by_key(|candidate| (Reverse(candidate.most), candidate.id));

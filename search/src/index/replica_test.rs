@@ -165,7 +165,7 @@ fn follows_the_predicate(steps: Vec<Step>, queries: Vec<TestQuery>) -> Result<()
     let (index, tables) = memory();
     let mut world = BTreeMap::new();
     let mut staged = Vec::new();
-    // Queries see committed records, uncommitted ones, and those that they replaced.
+    // The index is queried while it holds committed records, uncommitted ones and superseded versions.
     for step in [Step::Commit].into_iter().chain(steps).chain([Step::Take]) {
         match step {
             Step::Put(n, names, number, date) => {
@@ -186,7 +186,7 @@ fn follows_the_predicate(steps: Vec<Step>, queries: Vec<TestQuery>) -> Result<()
     let queries = queries.into_iter().map(|input| prepared(input, &tables));
     for query in queries.flat_map(|query| [query.clone().with_namesakes().graded(), query]) {
         let found = |(id, record): (&RecordId, &Arc<PreparedRecord>)| {
-            Some(Candidate { id: *id, most: candidate::most(&query, record, &tables)? })
+            Some(Candidate { id: *id, most: candidate::upper_bound(&query, record, &tables)? })
         };
         let mut expected: Vec<Candidate> = world.iter().filter_map(found).collect();
         expected.sort_by_key(|candidate| (std::cmp::Reverse(candidate.most), candidate.id));
@@ -210,7 +210,7 @@ fn the_index_agrees_with_is_candidate() {
 }
 
 #[test]
-fn a_character_of_han_is_no_initial() {
+fn a_han_character_is_not_an_initial() {
     let steps = vec![Step::Put(0, vec!["习近平".into()], None, None)];
     for steps in [steps.clone(), [steps, vec![Step::Commit]].concat()] {
         let input = (Some("习近平 xi".into()), None, None, false, 0);
@@ -273,7 +273,7 @@ fn a_long_list_agrees_with_is_candidate() {
         for date in dates {
             for threshold in [50, 70, 95] {
                 let query = prepared((Some(name_text.to_string()), None, date, false, threshold), &tables);
-                let most: Vec<_> = kinds.iter().map(|record| candidate::most(&query, record, &tables)).collect();
+                let most: Vec<_> = kinds.iter().map(|record| candidate::upper_bound(&query, record, &tables)).collect();
                 let found = |n: usize| Some(Candidate { id: of_number(n), most: most[n % most.len()]? });
                 let mut expected: Vec<Candidate> = (0..RECORDS).filter_map(found).collect();
                 expected.sort_by_key(|candidate| (std::cmp::Reverse(candidate.most), candidate.id));
@@ -315,7 +315,7 @@ fn no_candidate_is_skipped_for_its_birth_date() {
             let plain = prepared((Some(name.into()), None, Some(date), true, 70), &tables);
             for query in [plain.clone().with_namesakes().graded(), plain] {
                 let most = |(id, record): &(RecordId, Arc<PreparedRecord>)| {
-                    Some(Candidate { id: *id, most: candidate::most(&query, record, &tables)? })
+                    Some(Candidate { id: *id, most: candidate::upper_bound(&query, record, &tables)? })
                 };
                 let expected = candidate::in_order(records.iter().filter_map(most).collect());
                 assert!(!expected.is_empty() || name == "Tesfaye Okonjo", "{name} {date}");
@@ -509,7 +509,7 @@ fn a_far_word_counts_beside_a_close_one_of_the_same_record() {
         (1..).zip(["kravdumzolix", "kravdumzalix", "kravdomzelix", "kravtumzelix", "krafdumzelix", "kravdumzeleix"])
     {
         let record = Arc::new(PreparedRecord::new(&lookout(&[close, "kravdunzelixe"], None), &tables));
-        expected.extend(candidate::most(&query, &record, &tables).map(|most| Candidate { id: id(n), most }));
+        expected.extend(candidate::upper_bound(&query, &record, &tables).map(|most| Candidate { id: id(n), most }));
         changes.push(IndexChange::Put(id(n), record, level_one()));
     }
     index.write(&changes, 1).expect("writes");
@@ -599,7 +599,7 @@ fn changes_during_a_merge_are_kept() {
 }
 
 #[test]
-fn files_hold_the_last_commit_whatever_is_merged_beside_it() {
+fn the_last_commit_survives_concurrent_merges() {
     let (dir, tables) = (tempfile::tempdir().expect("a directory"), tables());
     let open = || Index::open(Place::Directory(dir.path().into()), tables.clone()).expect("opens");
     let (index, (written, due)) = (open(), std::sync::mpsc::channel());

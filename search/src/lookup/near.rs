@@ -132,7 +132,7 @@ impl Near<'_> {
         let token = &reading.words[at].asked.token;
         let mut is_enough = |bits| {
             found[at].bits = bits;
-            bound::most(reading, &found, RecordWords::ANY, false) >= self.query.need(None)
+            bound::upper_bound(reading, &found, RecordWords::ANY, false) >= self.query.need(None)
         };
         match is_enough(token.rarity.into()) {
             false => Alone::None,

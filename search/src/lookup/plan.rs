@@ -391,7 +391,7 @@ impl<'a> Plan<'a> {
 
 /// Whether a name with these matches may weigh enough.
 fn reaches(reading: &Reading, found: &[Found], need: i32) -> bool {
-    bound::most(reading, found, RecordWords::ANY, false) >= need
+    bound::upper_bound(reading, found, RecordWords::ANY, false) >= need
 }
 
 /// Whether a record with these matches and a conflicting birth date may be a candidate, even if none of its names is a

@@ -459,7 +459,7 @@ fn a_longer_list_needs_more_of_a_name() {
 }
 
 #[test]
-fn a_title_alone_is_no_name_but_a_name_may_equal_a_title() {
+fn a_title_alone_is_not_a_name_but_a_name_may_equal_a_title() {
     for name in ["MISS", "MS MS", "Herr Dr.", "Srta.", "Mr and Mrs", "MME/MME", "Sig.ra", "FNU MRS", "Госпожа", "女士"]
     {
         assert_eq!(advice_without_match(typed(name, "1981-06-17", "X1234567")), Advice::AskAgain, "{name}");

@@ -155,7 +155,7 @@ impl Totals {
 /// The highest weight that any name of a record can have, in hundredths of a bit, given the best match of each word of
 /// the reading (one interpretation of the query's name). `i32::MIN` if only initials and particles match, since that is
 /// mere coincidence.
-pub(crate) fn most(reading: &Reading, found: &[Found], record: RecordWords, conflict: bool) -> i32 {
+pub(crate) fn upper_bound(reading: &Reading, found: &[Found], record: RecordWords, conflict: bool) -> i32 {
     let all = record.met.into_iter().fold(Totals::of(reading, found), Totals::limited_by);
     if all.words == 0 {
         return i32::MIN;

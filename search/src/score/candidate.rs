@@ -154,9 +154,9 @@ impl PreparedQuery {
             word.kind != Kind::Single || !word.asked.token.carries || (found.bits > 0 && found.cost == 0)
         };
         let conflict = date.is_some_and(|gain| gain < 0);
-        self.admits_name(bound::most(reading, found, listed, conflict), date).or_else(|| {
+        self.admits_name(bound::upper_bound(reading, found, listed, conflict), date).or_else(|| {
             let is_namesake = conflict && self.namesakes && reading.words.iter().zip(found).all(is_same);
-            is_namesake.then(|| self.admits_namesake(bound::most(reading, found, listed, false)))?
+            is_namesake.then(|| self.admits_namesake(bound::upper_bound(reading, found, listed, false)))?
         })
     }
 
@@ -209,11 +209,11 @@ impl PreparedQuery {
 
 /// Whether a record must be scored for a query.
 pub fn is_candidate(query: &PreparedQuery, record: &PreparedRecord, tables: &Tables) -> bool {
-    most(query, record, tables).is_some()
+    upper_bound(query, record, tables).is_some()
 }
 
 /// The bound on a record's score, if it is a candidate.
-pub(crate) fn most(query: &PreparedQuery, record: &PreparedRecord, tables: &Tables) -> Option<Score> {
+pub(crate) fn upper_bound(query: &PreparedQuery, record: &PreparedRecord, tables: &Tables) -> Option<Score> {
     if query.number_keys().iter().any(|key| record.numbers.binary_search(key).is_ok()) {
         return Some(Score::MAX);
     }

@@ -223,7 +223,7 @@ proptest! {
         let scored = score(&query, &prepared, &lookout, &record, tables);
         prop_assert!(query.threshold >= THRESHOLD_COMPLETE);
         if scored.score >= query.threshold {
-            prop_assert!(most(&prepared, &record, tables) >= Some(scored.score), "{:?}", scored);
+            prop_assert!(upper_bound(&prepared, &record, tables) >= Some(scored.score), "{:?}", scored);
         }
     }
 }
@@ -235,7 +235,7 @@ fn the_bound_rounds_as_the_score_does() {
     let query = Query { name: Some("garcia bin a320 김정은 jeongeun".into()), ..Query::default() };
     let (tables, lookout) = (Tables::shared(), listed_person("garcia bin a320 김정은 jeongeunmohammed"));
     let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
-    assert!(most(&prepared, &record, tables) >= Some(score(&query, &prepared, &lookout, &record, tables).score));
+    assert!(upper_bound(&prepared, &record, tables) >= Some(score(&query, &prepared, &lookout, &record, tables).score));
 }
 
 #[test]
@@ -309,7 +309,7 @@ fn a_word_without_weight_does_not_complete_a_match() {
                 }
             }
             let score = score(&query, &prepared, &lookout, &record, tables).score;
-            assert!(score < query.threshold || most(&prepared, &record, tables) >= Some(score), "{word} {name}");
+            assert!(score < query.threshold || upper_bound(&prepared, &record, tables) >= Some(score), "{word} {name}");
         }
     }
     assert!(nothing > 0);

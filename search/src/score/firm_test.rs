@@ -123,7 +123,7 @@ fn a_brand_is_not_taken_for_a_form_trade_or_filler() {
 }
 
 #[test]
-fn a_shared_form_trade_or_place_is_no_match() {
+fn a_shared_form_trade_or_place_is_not_a_match() {
     let pairs = [
         ("Общество с ограниченной ответственностью Кедровик", "Общество с ограниченной ответственностью Янтарница"),
         ("Публічне акціонерне товариство \"Банк Ольхон\"", "Публічне акціонерне товариство \"Завод Тирлич\""),
@@ -167,7 +167,7 @@ fn a_given_name_hides_no_organisation_but_tells_a_person_from_a_company() {
 }
 
 #[test]
-fn a_rare_brand_hits_alone_and_a_given_name_is_no_vessel() {
+fn a_rare_brand_hits_alone_and_a_given_name_is_not_a_vessel() {
     let firm = listed(SubjectKind::Business, "Ningbo Veltrion Marine Equipment Co., Ltd.");
     assert_eq!(grade(&firm, named("Veltrion")), Grade::Hit);
     assert_ne!(grade(&firm, named("Wuhan Veltrion")), Grade::Hit);

@@ -82,7 +82,7 @@ fn maghrebi_compounds_match_with_another_spelling() {
 }
 
 #[test]
-fn a_shared_prefix_is_no_shared_name() {
+fn a_shared_prefix_is_not_a_shared_name() {
     let pairs = [
         ("Karim Bou Aziz", "Karim Bouzid"),
         ("Omar Ben Salem", "Omar Benyoucef"),

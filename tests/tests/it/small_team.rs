@@ -49,7 +49,7 @@ fn two_administrators_supervise_and_recover_each_other_and_one_alone_cannot() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn without_the_profile_an_administrator_is_no_supervisor_or_auditor() {
+fn without_the_profile_an_administrator_is_not_a_supervisor_or_auditor() {
     let installation = serving(&["--no-small-team"]);
     let (ann, bob) = (installation.cli(), installation.cli_as("bob"));
     let created = ann.json(&LOOKOUT);

@@ -22,7 +22,7 @@ use crate::cluster::NODES;
 use crate::error::BenchError;
 use crate::output::{measuring, note};
 use crate::phases::users::Roster;
-use crate::phases::users::sessions::Cards;
+use crate::phases::users::sessions::SignIns;
 use crate::prepared::{Recipe, Store};
 use crate::settle::{settle, until_pointed};
 use crate::work::Supply;
@@ -138,8 +138,8 @@ pub async fn measure(
     // Sign in the idle users first, so that both idle measurements (one port, all ports) have almost the same number of
     // sessions.
     note(format!("signing in {} users", roster.accounts));
-    let (cards, begun, window) = (Cards::new(&cluster, roster)?, Instant::now(), measuring("sign-in"));
-    let oldest = cards.sign_in_idle().await?;
+    let (sign_ins, begun, window) = (SignIns::new(&cluster, roster)?, Instant::now(), measuring("sign-in"));
+    let oldest = sign_ins.sign_in_idle().await?;
     let idle_users_took = begun.elapsed();
     drop(window);
     settle(&cluster).await?;
@@ -149,9 +149,9 @@ pub async fn measure(
     windows.ports = StandIns::join(&cluster, 1..ports).await?;
 
     let begun = Instant::now();
-    let officers = cards.sign_in_active(|_| "primary").await?;
+    let officers = sign_ins.sign_in_active(|_| "primary").await?;
     let of_first_port = (0..roster.active).step_by(ports as usize);
-    let lanes = cards.sign_in_at(&cluster.nodes()[NODES..], of_first_port, |_| "primary").await?;
+    let lanes = sign_ins.sign_in_at(&cluster.nodes()[NODES..], of_first_port, |_| "primary").await?;
     let sign_in_seconds = noted("seconds of sign-in", (idle_users_took + begun.elapsed()).as_secs_f64());
 
     let all_ports = noted("idle with all ports", windows.idle("all-ports").await?);

@@ -9,7 +9,7 @@ use super::lists::Lists;
 use crate::error::BenchError;
 use crate::growth::{leaders, restore_leaders};
 use crate::output::{by_code, measuring, note};
-use crate::phases::users::sessions::Cards;
+use crate::phases::users::sessions::SignIns;
 use crate::phases::users::shift::{self, Calls, DISPOSITION, INSPECTION, Shift};
 use crate::phases::users::{Roster, accounts};
 use crate::prepared::Recipe;
@@ -38,9 +38,9 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply
     };
     settle(&cluster).await?;
     let (work, day) = (format!("users-{active}"), Shift::new(args.small_border(), readable, supply));
-    let cards = Cards::new(&cluster, roster)?;
-    let oldest = cards.sign_in_idle().await?;
-    let users = cards.sign_in_active(shift::purpose).await?;
+    let sign_ins = SignIns::new(&cluster, roster)?;
+    let oldest = sign_ins.sign_in_idle().await?;
+    let users = sign_ins.sign_in_active(shift::purpose).await?;
     rest(&cluster).await?;
     tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
 
@@ -56,10 +56,10 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply
     for kind in calls.iter().filter(|kind| kind.errors() > 0) {
         note(format!("{} failed: {}", kind.name, by_code(&kind.failed)));
     }
-    let (lanes, desks): (Vec<&Calls>, Vec<&Calls>) =
+    let (lanes, other_calls): (Vec<&Calls>, Vec<&Calls>) =
         calls.iter().partition(|kind| [INSPECTION, DISPOSITION].contains(&kind.name));
     let errors = |kinds: &[&Calls]| kinds.iter().map(|kind| kind.errors()).sum::<u64>() as f64;
-    build.record(&work, [(Cores, cores), (Failed, errors(&lanes)), (OthersFailed, errors(&desks))])?;
+    build.record(&work, [(Cores, cores), (Failed, errors(&lanes)), (OthersFailed, errors(&other_calls))])?;
     for kind in &calls {
         let name = if kind.name == INSPECTION { work.clone() } else { format!("{work}, {}", kind.name) };
         build.record(&name, [(P50Ms, kind.latency_ms.p50), (P99Ms, kind.latency_ms.p99)])?;

@@ -23,7 +23,7 @@ use crate::phases::memory::{self, Memory};
 use crate::sample::Sample;
 use crate::settle::rest;
 use crate::work::Supply;
-use sessions::Cards;
+use sessions::SignIns;
 use shift::{Calls, Shift};
 
 const AGENCY: &str = "CBP";
@@ -102,9 +102,9 @@ pub async fn measure(cluster: Cluster, dir: &Path, supply: &Supply, args: &Args)
     note("restarting with the usual rate limits");
     let cluster = cluster.with_usual_rates().await?;
 
-    let (begun, cards, window) = (Instant::now(), Cards::new(&cluster, roster)?, measuring("sign-in"));
-    let oldest = cards.sign_in_idle().await?;
-    let users = cards.sign_in_active(shift::purpose).await?;
+    let (begun, sign_ins, window) = (Instant::now(), SignIns::new(&cluster, roster)?, measuring("sign-in"));
+    let oldest = sign_ins.sign_in_idle().await?;
+    let users = sign_ins.sign_in_active(shift::purpose).await?;
     drop(window);
     let sign_in_seconds = begun.elapsed().as_secs_f64();
     memory.extend(memory::of(&cluster, "restarted and signed in")?);

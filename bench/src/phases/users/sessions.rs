@@ -25,13 +25,13 @@ const GROUPS_AT_ONCE: usize = 2 * NODES;
 const HANDSHAKES_AT_ONCE: usize = 32;
 
 /// Signs the users of a roster in.
-pub struct Cards<'a> {
+pub struct SignIns<'a> {
     cluster: &'a Cluster,
     roster: Roster,
     certificates: Certificates,
 }
 
-impl<'a> Cards<'a> {
+impl<'a> SignIns<'a> {
     pub fn new(cluster: &'a Cluster, roster: Roster) -> Result<Self, BenchError> {
         Ok(Self { cluster, roster, certificates: Certificates::of(cluster)? })
     }

@@ -99,7 +99,7 @@ fn what_is_missing_or_damaged_is_a_flaw() {
 }
 
 #[test]
-fn other_text_is_no_barcode() {
+fn other_text_is_not_a_barcode() {
     for text in ["", "@", "ANSI 12", "DAVID ADAMS", "I<USAANSI636000<<<<<<<<<<<<<<<\n7408122F1204159USA<<<<<<<<<<<6"] {
         assert_eq!((aamva::read(text), aamva::condense_all(text)), (None, text.to_string()));
     }

@@ -59,3 +59,46 @@ pub fn decide(view: &dyn View, context: Context, IndexStays { missing, completes
     }
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::ids::SlotId;
+    use crate::command::later::Later;
+    use crate::command::people::testing::by;
+    use crate::command::remember::put;
+    use crate::command::testing::{World, code, draft, system};
+    use crate::records::record::{Draft, StoredRecord};
+    use crate::storage::tables;
+
+    fn run(world: &mut World, missing: Vec<MissingToken>, completes: SlotSet) -> Option<RefusalCode> {
+        code(&world.apply(&system(Later::IndexStays(Box::new(IndexStays { missing, completes })).into())))
+    }
+
+    #[test]
+    fn only_the_scanned_version_gets_the_token_and_nothing_else_changes() {
+        let (mut world, id, token) = (World::default(), RecordId([1; 16]), Token([9; 16]));
+        let i94 = Draft { kind: RecordKind::I94, dataset: Dataset::Niis, ..draft(id, "body") };
+        let mut expected = StoredRecord::created(&i94, by("ann", world.time));
+        world.write(put(None, expected.clone()));
+
+        assert_eq!(run(&mut world, vec![MissingToken { id, version: 2, token }], SlotSet::default()), None);
+        assert_eq!(world.timed(token), []);
+        for _ in 0..2 {
+            assert_eq!(run(&mut world, vec![MissingToken { id, version: 1, token }], SlotSet::all()), None);
+        }
+        expected.header.tokens.push(token);
+        expected.header.tokens.sort_unstable();
+        assert_eq!(Vec::from_iter(world.all(tables::RECORDS).into_values()), [expected]);
+        assert_eq!((world.timed(token), world.all(tables::CHANGES).len()), (vec![id], 0));
+        assert_eq!(world.only(tables::STAY_INDEX), Some(StayIndex { complete: SlotSet::all() }));
+    }
+
+    #[test]
+    fn a_slot_of_another_group_is_not_recorded_as_complete() {
+        let mut world = World::records(0, 2);
+        assert_eq!(run(&mut world, Vec::new(), SlotSet::all()), Some(RefusalCode::WrongGroup));
+        assert_eq!(world.only(tables::STAY_INDEX), None);
+        assert_eq!(run(&mut world, Vec::new(), [SlotId(0)].into_iter().collect()), None);
+    }
+}

@@ -8,7 +8,7 @@ use node_core::gate::Admitted;
 use node_core::records::entries::{Batch, Expect};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::offline::late_hits::{Basis, TRACKED_MS, marks, tracked, ways};
+use node_core::services::offline::late_hits::{Basis, TRACKED_MS, index_keys, marks, tracked};
 use node_core::services::requests::{Call, request_id};
 use node_core::services::writing::codes;
 use proto::v1 as message;
@@ -81,8 +81,8 @@ impl IslandService {
         let chosen = Outcome::from_exact_code(&outcome)
             .ok_or_else(|| codes("outcome", Outcome::ALL.iter().map(|it| it.code())))?;
         let logs = self.shards.current_logs(admitted).await?;
-        let ways = ways(&self.records, port, &Basis::open_to(&admitted.visibility));
-        if !tracked(&logs, &ways, admitted.at).await?.contains(&id) {
+        let index_keys = index_keys(&self.records, port, &Basis::open_to(&admitted.visibility));
+        if !tracked(&logs, &index_keys, admitted.at).await?.contains(&id) {
             return Err(Invalid::new("id", "is not a late hit of your port from the last 90 days".into()).into());
         }
         let (request_bytes, mut batch) = (format!("{id} {outcome}"), Batch::default());

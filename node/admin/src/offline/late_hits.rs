@@ -13,7 +13,7 @@ use node_core::audit::{Released, Unreleased};
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::services::audit_events::answer::AuditedAnswer;
-use node_core::services::offline::late_hits::{Basis, ways};
+use node_core::services::offline::late_hits::{Basis, index_keys};
 use node_core::services::requests::page_size;
 use node_core::services::shards::log_reads::Order;
 use node_core::services::shards::logs::{Logs, MergedLeaf};
@@ -85,7 +85,7 @@ impl IslandService {
         cursors.resize(groups.len(), u64::MAX);
         let logs = Logs { groups, behind: Vec::new(), lost: Vec::new() };
         let bases = Basis::open_to(&admitted.visibility);
-        let (way, mut found) = (ways(&self.records, &admitted.caller.port, &bases), Vec::new());
+        let (way, mut found) = (index_keys(&self.records, &admitted.caller.port, &bases), Vec::new());
         let mut reading = logs.read(&way, Vec::from_iter(cursors.iter().map(|before| 0..*before)), Order::NewestFirst);
         while found.len() < size {
             let Some(merged) = reading.next().await? else { break };

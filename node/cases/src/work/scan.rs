@@ -75,8 +75,8 @@ impl Scanner {
             Source::Notices(user) => snapshot.items = self.notices(user).await?,
             Source::HeldImports(agency) => snapshot.marks = self.held_imports(agency)?,
             Source::LateHits(port, bases) => {
-                let (logs, ways) = (self.shards.logs(), late_hits::ways(&self.records, port, bases));
-                let ids = late_hits::tracked(&logs, &ways, self.now()).await?;
+                let (logs, keys) = (self.shards.logs(), late_hits::index_keys(&self.records, port, bases));
+                let ids = late_hits::tracked(&logs, &keys, self.now()).await?;
                 snapshot.marks = ids.into_iter().map(|id| (id, 0)).collect();
             }
             Source::Acknowledgements(port) => return self.marks(source, acknowledgements(port), memory).await,

@@ -190,7 +190,10 @@ impl Archive {
         let signed = self.signer(manifest.cluster)?.verifier().verify(&note);
         signed.map_err(|_| self.damaged(&name, "it was altered, or the key file is that of another cluster"))?;
         if manifest.format != FORMAT {
-            return Err(refused(format!("{name} has format {}; use a newer program", manifest.format)));
+            return Err(refused(format!(
+                "{name} has format {}; use a newer version of portcullis-node",
+                manifest.format
+            )));
         }
         Ok(Some((digest, manifest)))
     }

@@ -155,3 +155,35 @@ fn an_admission_after_compare_or_against_the_entry_rules_needs_a_reason_and_is_f
     let listed = json!([["Reza Karimi", "entry-rules", true], ["Zoe Marchand", "compare", false]]);
     assert_eq!(chief.flagged(json!({}), 2), listed);
 }
+
+#[test]
+fn the_advice_for_a_departure_does_not_clear_an_arrival() {
+    let cluster = staffed();
+    let (ann, reza) = (User::signed_on(&cluster, "ann"), national("Reza Karimi", "IRN"));
+    let leaving = ann.call("Primary/Inspect", json!({"lane": "1", "direction": "outbound", "travellers": [reza]}));
+    let arrival = json!({"encounter": leaving["encounter"], "lane": "1", "travellers": [admit(&reza, "WT")]});
+    ann.fails("Primary/Decide", arrival, "it is against the entry rules");
+}
+
+#[test]
+fn secondary_and_corrections_issue_no_i94_to_a_bare_name_or_without_an_end() {
+    let cluster = staffed();
+    let ann = User::signed_on(&cluster, "ann");
+    for (traveller, class, fault) in [
+        (json!({"name": "Jutta Waldhofer"}), "B2", "an I-94 needs the traveller's birth date"),
+        (national("Mina Rao", "IND"), "H1B", "admit_until: is missing"),
+    ] {
+        let recorded = |disposition: &str| {
+            ann.call("Primary/Dispose", decision(json!([{"traveller": traveller, "disposition": disposition}])))
+        };
+        let id = recorded("referred")["cases"][0]["id"].take();
+        let version = ann.change("Secondary/Change", &id, json!([{"take": ""}]))["version"].take();
+        let steps = json!([{"conclude": {"disposition": "admitted", "class_of_admission": class, "comment": "Fine"}}]);
+        let members = json!([{"id": id, "expected_version": version, "steps": steps}]);
+        ann.fails("Secondary/ChangeParty", json!({"members": members}), fault);
+
+        let correction = json!({"id": recorded("refused")["crossings"][0], "expected_version": 1, "reason": "Wrong key",
+            "disposition": "admitted", "class_of_admission": class});
+        ann.fails("Primary/CorrectCrossing", correction, fault);
+    }
+}

@@ -6,14 +6,14 @@ use super::*;
 use crate::cluster::eventually;
 
 /// A US visa of an Indian who has the date of birth of [`national`].
-fn visa(number: &str, name: &str, issued: &str, status: &str) -> Value {
+fn us_visa(number: &str, name: &str, issued: &str, status: &str) -> Value {
     json!({"document": {"kind": "visa", "number": number, "country": "USA", "names": [name], "nationality": "IND",
         "birth_date": "1981-06-14", "issued": issued, "visa_class": "B1/B2", "status": status}})
 }
 
 impl User<'_> {
     fn enter_visa(&self, number: &str, name: &str, issued: &str, status: &str) -> Value {
-        self.call("Documents/Create", visa(number, name, issued, status))["id"].take()
+        self.call("Documents/Create", us_visa(number, name, issued, status))["id"].take()
     }
 
     /// The reasons of a query that sees every acknowledged write.
@@ -67,7 +67,7 @@ fn a_revoked_visa_refers_its_holder_everywhere_and_one_person_cannot_end_that() 
     }
 
     ann.enter_visa("R8840111", "Arjun Mehta", "2021-02-03", "valid");
-    ann.feed_papers("my-file", &[visa("R8840222", "Arjun Mehta", "2022-02-03", "valid")]);
+    ann.feed_papers("my-file", &[us_visa("R8840222", "Arjun Mehta", "2022-02-03", "valid")]);
     assert_eq!(ann.latest_reasons(arjun), json!(["visa-revoked"]));
 }
 
@@ -76,10 +76,14 @@ fn a_later_visa_from_the_feed_that_revoked_one_ends_the_referral_everywhere() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
     let (arjun, entry) = (national("Arjun Kumar Mehta", "IND"), ann.announce_arjun("Z1234567"));
-    ann.feed_papers("visas", &[visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked")]);
+    ann.feed_papers("visas", &[us_visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked")]);
     ann.await_boarding(&entry, "do-not-board");
 
-    ann.feed_papers("visas", &[visa("R8840111", "Arjun Mehta", "2021-02-03", "valid")]);
+    let forged = us_visa("R8840999", "Arjun Mehta", "2020-02-03", "valid");
+    User::of(&cluster, "bob", "CBP").feed_papers("visas", &[forged]);
+    assert_eq!(ann.latest_reasons(arjun.clone()), json!(["visa-revoked"]));
+
+    ann.feed_papers("visas", &[us_visa("R8840111", "Arjun Mehta", "2021-02-03", "valid")]);
     ann.await_boarding(&entry, "board");
     eventually(|| (ann.at_the_lane(&arjun)["verdict"]["state"] == "go").then_some(()));
     assert_eq!(ann.call("Screening/Screen", arjun)["advice"], "go");
@@ -134,7 +138,7 @@ fn an_overstay_is_found_under_a_new_passport_and_another_spelling_but_not_for_a_
 fn a_list_of_revoked_visas_turns_no_other_visitor_amber() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
-    ann.feed_papers("visas", &[visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked")]);
+    ann.feed_papers("visas", &[us_visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked")]);
     eventually(|| has_reason(&ann.at_the_lane(&national("Arjun Mehta", "IND")), "visa-revoked").then_some(()));
     let verdict = ann.at_the_lane(&national("Omar Haddad", "JOR"))["verdict"].take();
     assert_eq!(verdict["state"], "go");
@@ -150,7 +154,7 @@ fn the_line_about_a_hidden_valid_visa_has_no_details_and_is_marked_for_the_audit
     ]);
     let [ann, bob] = ["ann", "bob"].map(|user| User::signed_on(&cluster, user));
     let id = ann.enter_visa("R7730999", "Arjun Mehta", "2019-04-14", "valid");
-    ann.feed_papers("visas", &[visa("R5510777", "Mina Rao", "2015-06-01", "valid")]);
+    ann.feed_papers("visas", &[us_visa("R5510777", "Mina Rao", "2015-06-01", "valid")]);
     let arjun = national("Arjun Mehta", "IND");
     let answer = eventually(|| Some(bob.at_the_lane(&arjun)).filter(|it| has_reason(it, "entry-unknown"))).to_string();
     assert_eq!([id.as_str().unwrap(), "R7730999", "B1/B2", "2019-04-14"].map(|it| answer.contains(it)), [false; 4]);

@@ -178,7 +178,7 @@ fn slow_lanes_limit_a_flood_to_eight_requests_a_second_shared_by_subject_queries
 }
 
 #[test]
-fn a_flood_beside_the_lane_is_paced_by_alarms_and_its_backlog_is_refused() {
+fn a_flood_of_low_priority_requests_is_paced_by_alarms_and_its_backlog_is_refused() {
     let mut line: Line<u32> = Line::new(Limit::between(16, 16, 64));
     let now = 10 * SECOND;
     for _ in 0..WINDOW {

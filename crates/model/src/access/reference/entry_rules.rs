@@ -6,6 +6,7 @@ use super::Entry;
 use crate::base::codec::Stored;
 use crate::base::date::PartialDate;
 use crate::base::error::Invalid;
+use crate::records::admission::{Home, class_of_nationality};
 use crate::records::case::Day;
 use crate::records::record::Stamp;
 use crate::screening::entry::{EntryRules, PaperKind, Row};
@@ -110,6 +111,17 @@ impl EntryTable {
     /// The imported rows, or else the built-in ones.
     pub fn entries(&self) -> Vec<Entry> {
         if self.imported.is_empty() { shipped(BUILT_IN) } else { self.imported.clone() }
+    }
+
+    /// Whether the table's heading names the United States. It reads no other row, so that a decision can be recorded
+    /// even if the rules cannot be read.
+    pub fn home(&self) -> Home {
+        let is_heading =
+            |row: &&Entry| row.fields.get("type").is_some_and(|it| it.trim().eq_ignore_ascii_case("table"));
+        let mut states = self.imported.iter().filter(is_heading).filter_map(|row| row.fields.get("countries"));
+        let is_us = |code: &str| !code.starts_with('-') && class_of_nationality(code).is_some();
+        let names_us = states.any(|list| list.split_whitespace().any(is_us));
+        if self.imported.is_empty() || names_us { Home::UnitedStates } else { Home::Elsewhere }
     }
 
     /// The rules, whether or not they are switched on.

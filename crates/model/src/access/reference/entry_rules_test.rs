@@ -249,3 +249,16 @@ fn the_rules_apply_only_while_they_are_switched_on() {
     assert_eq!(change(SWITCH, "of"), Err("entries".to_string()));
     assert_eq!(change(NAME, "on"), Err("entries[0].type".to_string()));
 }
+
+#[test]
+fn the_heading_alone_says_whether_the_rules_are_those_of_the_united_states() {
+    use crate::records::admission::Home::{Elsewhere, UnitedStates};
+
+    let home = |imported| EntryTable { imported, ..EntryTable::default() }.home();
+    assert_eq!([Vec::new(), shipped(BUILT_IN), shipped(SCHENGEN)].map(home), [UnitedStates, UnitedStates, Elsewhere]);
+    let headed = |countries| {
+        let heading = Entry::new("table", "Rules").with("type", "table").with("countries", countries);
+        home(vec![heading, Entry::new("unreadable", "A row without a type")])
+    };
+    assert_eq!(["USA", "any", "any -USA"].map(headed), [UnitedStates, Elsewhere, Elsewhere]);
+}

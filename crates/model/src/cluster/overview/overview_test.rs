@@ -92,7 +92,7 @@ fn the_next_step_depends_on_automatic_repair_and_a_pause_is_a_warning() {
 }
 
 #[test]
-fn a_dead_leader_is_no_leader() {
+fn a_dead_leader_does_not_count_as_a_leader() {
     let overview = after(|it| stop(it, 5));
     assert_eq!(
         (overview.state(), codes(&overview)[0], overview.tolerates()),

@@ -7,7 +7,7 @@ use super::{DocumentStatus, ShownDocument, TravelDocument, TravelDocumentKind, h
 use crate::access::interface::ItemKind;
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::error::Invalid;
-use crate::base::ids::{AgencyId, SourceList};
+use crate::base::ids::{AgencyId, SourceList, UserId};
 use crate::base::time::UnixMillis;
 use crate::identity::country;
 use crate::identity::number::normalise_number;
@@ -115,6 +115,8 @@ pub struct Origin {
     owner: AgencyId,
     /// The feed that supplied it. None if a user entered it.
     feed: Option<SourceList>,
+    /// The account that wrote this version.
+    author: UserId,
     /// Whether the feed is a partner's interface, which two people have approved.
     is_from_interface: bool,
     /// Whether a user entered or edited this version.
@@ -127,6 +129,7 @@ impl Origin {
         Self {
             owner: header.owner.clone(),
             feed: source.map(|it| it.list.clone()),
+            author: header.life.written.by.clone(),
             is_from_interface: source
                 .is_some_and(|it| ItemKind::TravelDocument.received_id(&header.owner, it) == header.id),
             is_by_hand: source.is_none() || header.life.came == Came::Online,
@@ -134,14 +137,14 @@ impl Origin {
     }
 
     /// Whether a later paper of this origin may end the referral that a denied or revoked paper causes. Lifting a
-    /// revocation takes two people, so a paper that one person types or imports under a new source name must not.
+    /// revocation takes two people, so nobody may end another's revocation by typing or importing a later paper.
     ///
-    /// The feed that reported the revocation may, because it could withdraw its report as well. So may an interface of
-    /// the same agency (R20), or of any agency if the papers are of different kinds, because visas and authorisations
-    /// come from different agencies.
+    /// The account whose feed reported the revocation may replace it through that feed. So may an interface of the same
+    /// agency (R20), or of any agency if the papers are of different kinds, because visas and authorisations come from
+    /// different agencies.
     pub fn may_overrule(&self, barring: &Self, is_same_kind: bool) -> bool {
         let is_same_owner = self.owner == barring.owner;
-        let is_same_feed = is_same_owner && self.feed == barring.feed;
+        let is_same_feed = is_same_owner && (&self.feed, &self.author) == (&barring.feed, &barring.author);
         !self.is_by_hand && (is_same_feed || (self.is_from_interface && (is_same_owner || !is_same_kind)))
     }
 }
@@ -294,14 +297,16 @@ mod tests {
         let from = |owner: &str, feed: &str| Origin {
             owner: AgencyId::new(owner).expect("a code"),
             feed: SourceList::new(feed).ok(),
+            author: UserId::new("refresh").expect("a code"),
             is_from_interface: feed.starts_with("interface:"),
             is_by_hand: feed.is_empty(),
         };
         let (fed, typed) = (from("DOS", "visas"), from("DOS", ""));
         let edited = Origin { is_by_hand: true, ..fed.clone() };
+        let by_another = Origin { author: UserId::new("ann").expect("a code"), ..fed.clone() };
         for (later, barring, of_same_kind, of_other_kind) in [
             (&fed, &fed, true, true),
-            (&fed, &edited, true, true),
+            (&by_another, &fed, false, false),
             (&edited, &fed, false, false),
             (&typed, &typed, false, false),
             (&typed, &fed, false, false),

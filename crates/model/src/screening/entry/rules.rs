@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::Citation;
-use crate::records::admission::Home;
 use crate::records::case::Day;
 use crate::records::crossing::Mode;
 use crate::records::travel_document::TravelDocumentKind;
@@ -23,11 +22,6 @@ pub struct EntryRules {
 }
 
 impl EntryRules {
-    /// Whether these are the rules of the United States.
-    pub fn home(&self) -> Home {
-        if self.counts_papers_of("USA") { Home::UnitedStates } else { Home::Elsewhere }
-    }
-
     /// Whether visas, authorisations and residence cards from this issuing state count under these rules in any period.
     pub fn counts_papers_of(&self, issuer: &str) -> bool {
         self.home.any || self.home.included.iter().any(|(_, codes)| codes.contains(issuer))

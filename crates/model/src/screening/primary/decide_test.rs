@@ -70,7 +70,7 @@ fn each_action_and_each_state_of_a_document_has_its_answer() {
         ("stolen", true),
         ("revoked", true),
         ("expired", true),
-        ("of a later program", true),
+        ("a-state-of-a-newer-version", true),
     ] {
         assert_eq!(refers(of_document(1, state, false)), expected, "{state}");
         assert!(refers(of_document(1, state, true)), "{state}, with another holder");

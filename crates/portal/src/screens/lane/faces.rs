@@ -94,7 +94,7 @@ pub fn offer(cx: &Cx, answer: &v1::InspectResponse, encounter: &Encounter) -> Re
         };
         let is_eager = sources.chip.is_some() || !sources.document.is_empty();
         offers.push(if is_eager || !sources.crossings.is_empty() {
-            let is_doubted = sources.chip.is_some() && is_chip_doubted(own);
+            let is_doubted = sources.chip.is_some() && is_chip_doubted(traveller_answer);
             let (sealed, files) = (cx.seal(SEALED_AS, &sources)?, traveller.files.clone());
             Some(Offer { sealed, files, eager: is_eager, is_doubted })
         } else {

@@ -22,7 +22,7 @@ fn lines_are_grouped_into_documents_and_a_second_scan_adds_nobody() {
 }
 
 #[test]
-fn the_frame_of_a_reader_is_no_traveller() {
+fn the_frame_of_a_reader_is_not_a_traveller() {
     let framed =
         format!("START\nOCR Line 1: {}\nOCR Line 3:\nEND\n\u{2}{CARD}\u{3}", PASSPORT.replace('\n', "\nOCR Line 2: "));
     let party = read(&framed).expect("valid");

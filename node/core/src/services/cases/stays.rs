@@ -10,6 +10,7 @@ use model::identity::licence::LicenceKind;
 use model::records::admission::{ClassFault, Home, is_entry, missing_for_i94};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::lane_finding::lane_findings;
+use model::records::case::secondary::Secondary;
 use model::records::case::{Case, Day, Details, MatchVerdict, Step};
 use model::records::crossing::Crossing;
 use model::storage::tables::REFERENCE;
@@ -21,6 +22,25 @@ use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::CaseReader;
 use crate::services::reference::Codes;
 use crate::services::requests::fields::within;
+
+pub(crate) const NEEDS_AN_END: &str = "is missing: this class has no usual term, so give the last day of the stay";
+
+/// Refuses an I-94 that lacks an identified holder or an end, if the caller asks for strict checks.
+pub fn require_holder_and_end(admitted: &Admitted, crossing: &Crossing, i94: Option<&I94>) -> Result<(), Invalid> {
+    let Some(i94) = i94.filter(|_| admitted.requires_reasons) else { return Ok(()) };
+    if let Some(field) = missing_for_i94(crossing) {
+        let reason = format!("an I-94 needs the traveller's {}: correct their details first", field.replace('_', " "));
+        return Err(Invalid::new("class_of_admission", reason));
+    }
+    i94.until.map(drop).ok_or_else(|| Invalid::new("admit_until", NEEDS_AN_END.into()))
+}
+
+/// The number of the first exam that holds a finding of the lane without a verdict, if the traveller is admitted.
+pub fn undecided_finding(inspection: &Secondary, crossing: &Crossing) -> Option<String> {
+    let findings = lane_findings(&inspection.exams);
+    let open = findings.iter().find(|it| it.verdict == MatchVerdict::Undecided && is_entry(crossing));
+    open.map(|it| it.number.to_string())
+}
 
 pub(crate) fn warning(field: &str, text: impl Into<String>) -> message::Warning {
     message::Warning { field: field.into(), text: text.into() }
@@ -40,9 +60,8 @@ pub fn require_complete(admitted: &Admitted, home: Home, case: &Case) -> Result<
     if let Some(fault) = home.settle_class(&mut crossing.clone()) {
         return Err(within(fault.error().into(), "conclude"));
     }
-    let (findings, is_strict) = (lane_findings(&inspection.exams), admitted.requires_reasons && is_entry(&crossing));
-    if let Some(open) = findings.iter().find(|it| it.verdict == MatchVerdict::Undecided && is_strict) {
-        let reason = format!("confirm or reject every finding of the lane first: exam {} is undecided", open.number);
+    if let Some(number) = undecided_finding(inspection, &crossing).filter(|_| admitted.requires_reasons) {
+        let reason = format!("confirm or reject every finding of the lane first: exam {number} is undecided");
         return Err(Invalid::new("conclude.disposition", reason).into());
     }
     Ok(())

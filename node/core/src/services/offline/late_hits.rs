@@ -74,7 +74,7 @@ impl Basis {
 }
 
 /// The index keys of a port's late hits that have one of these bases.
-pub fn ways(records: &Records, port: &PortId, bases: &[Basis]) -> Vec<FoundBy> {
+pub fn index_keys(records: &Records, port: &PortId, bases: &[Basis]) -> Vec<FoundBy> {
     bases.iter().map(|basis| FoundBy::Token(basis.token(records, port))).collect()
 }
 

@@ -20,14 +20,13 @@ use proto::v1 as message;
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::cases::stays::warning;
+use crate::services::cases::stays::{NEEDS_AN_END, warning};
 use crate::services::primary::advised::{Advised, EntryFacts};
 use crate::services::primary::dispose::{Dispositions, Incomplete, Submitted};
 use crate::services::primary::lane::field_of;
 use crate::services::requests::fields::given;
 use crate::services::stays::{Entry, Note};
 
-const NEEDS_AN_END: &str = "is missing: this class has no usual term, so give the last day of the stay";
 const AFTER_COMPARE: &str = "the verdict is COMPARE";
 
 /// A decision's I-94s, by their crossings.
@@ -99,7 +98,7 @@ impl Dispositions {
     pub(super) async fn check_admissions(
         &self,
         admitted: &Admitted,
-        Submitted { id: request_id, request, incomplete }: Submitted<'_>,
+        Submitted { request, incomplete, .. }: Submitted<'_>,
         LaneDecision { crossings, cases, .. }: &mut LaneDecision,
         advised: &[Advised],
         warnings: &mut Vec<message::Warning>,
@@ -143,11 +142,7 @@ impl Dispositions {
                 continue;
             }
             let field = format!("{field}.comment");
-            // The findings may have changed since an earlier attempt was recorded.
-            if incomplete == Incomplete::Refuse
-                && may_refuse
-                && !Box::pin(self.was_recorded(admitted, request_id)).await?
-            {
+            if incomplete == Incomplete::Refuse && may_refuse {
                 return Err(Invalid::new(field, format!("give a reason for this admission: {text}")).into());
             }
             if objection == Objection::Compare {

@@ -14,7 +14,7 @@ use model::cluster::island::{LaneDecision, decides_referral};
 use model::identity::number::normalise_number;
 use model::records::case::Day;
 use model::records::case::secondary::LANE;
-use model::records::crossing::{Crossing, Mode, Wanted};
+use model::records::crossing::{Crossing, Direction, Mode, Wanted};
 use model::screening::against_advice::is_against;
 use model::screening::verdict::State;
 use proto::v1 as message;
@@ -35,7 +35,7 @@ const PARTIES_MAX: usize = 8_192;
 /// How long remembered advice is used. Older advice may lack a lookout that was entered since.
 const ADVICE_VALID_MS: u64 = 15 * 60 * 1_000;
 
-/// The travellers of an encounter. Each is a keyed digest of their details and their vehicle.
+/// The travellers of an encounter. Each is a keyed digest of their details, their vehicle and their direction.
 pub(crate) type Inspected = Vec<(Token, EntryFacts)>;
 
 /// The travellers of this node's newest encounters, so that their advice is applied to nobody else.
@@ -49,12 +49,14 @@ impl RecentParties {
         self.newest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn digests(&self, travellers: &[message::Traveller], Vehicle { plate, conveyance }: Vehicle<'_>) -> Vec<Token> {
+    fn digests(&self, travellers: &[message::Traveller], vehicle: Vehicle<'_>, direction: Direction) -> Vec<Token> {
+        let Vehicle { plate, conveyance } = vehicle;
         let digest = |traveller: &message::Traveller| {
             self.case_writer.request_digest(&message::InspectRequest {
                 travellers: vec![message::Traveller { redress_number: String::new(), ..traveller.clone() }],
                 plate: plate.trim().into(),
                 conveyance: conveyance.trim().into(),
+                direction: direction.to_string(),
                 ..Default::default()
             })
         };
@@ -69,11 +71,11 @@ impl RecentParties {
     }
 
     /// Records which travellers an encounter is about.
-    pub(super) fn remember(&self, encounter: RequestId, request: &message::InspectRequest, entries: Vec<EntryFacts>) {
-        let digests =
-            self.digests(&request.travellers, Vehicle { plate: &request.plate, conveyance: &request.conveyance });
+    pub(super) fn remember(&self, occasion: Occasion, request: &message::InspectRequest, entries: Vec<EntryFacts>) {
+        let vehicle = Vehicle { plate: &request.plate, conveyance: &request.conveyance };
+        let digests = self.digests(&request.travellers, vehicle, occasion.direction);
         let mut all = self.lock();
-        all.insert(encounter, digests.into_iter().zip(entries).collect());
+        all.insert(occasion.encounter, digests.into_iter().zip(entries).collect());
         if all.len() > PARTIES_MAX {
             all.pop_first();
         }
@@ -132,7 +134,8 @@ impl Dispositions {
         };
         let travellers = Vec::from_iter(request.travellers.iter().map(|it| it.traveller.clone().unwrap_or_default()));
         let vehicle = Vehicle { plate: &request.plate, conveyance: &request.conveyance };
-        let remembered = self.remembered_advice(*encounter, &self.inspector.parties.digests(&travellers, vehicle));
+        let remembered =
+            self.remembered_advice(*encounter, &self.inspector.parties.digests(&travellers, vehicle, *direction));
         if let Some(advice) = remembered.filter(|_| admitted.at.since(encounter.time()) <= ADVICE_VALID_MS) {
             return Ok(advice);
         }
@@ -156,7 +159,7 @@ impl Dispositions {
     pub(super) async fn compare_with_advice(
         &self,
         admitted: &Admitted,
-        Submitted { id, incomplete, .. }: Submitted<'_>,
+        Submitted { incomplete, .. }: Submitted<'_>,
         decision: &LaneDecision,
         advised: &[Advised],
         warnings: &mut Vec<message::Warning>,
@@ -172,8 +175,7 @@ impl Dispositions {
                 continue;
             }
             let field = format!("{}.comment", field_of(index));
-            // Do not refuse the retry of a decision that is already recorded: the advice may have changed since then.
-            if incomplete == Incomplete::Refuse && !Box::pin(self.was_recorded(admitted, id)).await? {
+            if incomplete == Incomplete::Refuse {
                 let reason = "give a reason for deciding against the advice, or check the traveller again";
                 return Err(Invalid::new(field, reason.into()).into());
             }

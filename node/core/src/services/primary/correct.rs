@@ -25,6 +25,7 @@ use raft::error::GroupError;
 use crate::gate::Admitted;
 use crate::records::{CROSSINGS, Heading};
 use crate::runtime::error::ApiError;
+use crate::services::cases::stays::require_holder_and_end;
 use crate::services::cases::stays::warning;
 use crate::services::primary::CORRECT;
 use crate::services::primary::correct_fields::{corrected_fields, traveller_of};
@@ -276,6 +277,7 @@ impl Dispositions {
         if self.may_learn_advice(admitted) {
             warnings.extend(notes.into_iter().map(|note| note.warning));
         }
+        require_holder_and_end(admitted, after, wanted.as_ref().filter(|_| i94.is_none()))?;
         Ok(match (i94, wanted) {
             (None, None) => None,
             (Some((i94_header, case)), None) => Some(next(i94_header, cases.void(case.clone()))),

@@ -118,7 +118,7 @@ impl Dispositions {
         admitted: &Admitted,
         request: message::DisposeRequest,
     ) -> Result<Released<message::DisposeResponse>, ApiError> {
-        self.record_decision(admitted, request, Incomplete::Warn).await
+        self.record_decision(admitted, &request, Incomplete::Warn).await
     }
 
     pub(super) async fn decide_at_the_lane(
@@ -126,24 +126,33 @@ impl Dispositions {
         admitted: &Admitted,
         request: message::DisposeRequest,
     ) -> Result<Released<message::DisposeResponse>, ApiError> {
-        self.record_decision(admitted, request, Incomplete::Refuse).await
+        let mut incomplete = Incomplete::Refuse;
+        loop {
+            let answer = self.record_decision(admitted, &request, incomplete).await;
+            // The retry of a recorded decision must succeed, although the advice or the node's release may have changed.
+            let is_refused = incomplete == Incomplete::Refuse && matches!(answer, Err(ApiError::Invalid(_)));
+            if !is_refused || !Box::pin(self.was_recorded(admitted, request_id(&request.request_id)?)).await? {
+                return answer;
+            }
+            incomplete = Incomplete::Warn;
+        }
     }
 
     async fn record_decision(
         &self,
         admitted: &Admitted,
-        request: message::DisposeRequest,
+        request: &message::DisposeRequest,
         incomplete: Incomplete,
     ) -> Result<Released<message::DisposeResponse>, ApiError> {
         let mut id = request_id(&request.request_id)?;
         if planted(KnownBug::RetryCrossesAgain) {
             id = self.gate.request_id();
         }
-        let (submitted, mut warnings) = (Submitted { id, request: &request, incomplete }, Vec::new());
+        let (submitted, mut warnings) = (Submitted { id, request, incomplete }, Vec::new());
         let mut decision = self.prepare_disposition(admitted, submitted, &mut warnings).await?;
         // Get the advice before the checks below. If another node made the inspection, this also fetches the visas that
         // were scanned there.
-        let advised = Box::pin(self.advice_for(admitted, &request, &decision.decision)).await?;
+        let advised = Box::pin(self.advice_for(admitted, request, &decision.decision)).await?;
         let mut marks =
             Box::pin(self.compare_with_advice(admitted, submitted, &decision.decision, &advised, &mut warnings))
                 .await?;

@@ -131,7 +131,7 @@ impl Inspector {
         let occasion = Occasion { encounter: admitted.request, direction: lane.direction };
         let inspection = Inspection { admitted, stage, occasion, party, round: &round, search: Some(&answered), scans };
         let (mut report, mut header) = self.checks.run(&inspection).await;
-        self.parties.remember(admitted.request, &request, EntryFacts::of_party(party, &report));
+        self.parties.remember(occasion, &request, EntryFacts::of_party(party, &report));
         self.record_findings(admitted, &report, &mut header, &mut payload);
         let mut shown = std::mem::take(&mut report.shown);
         shown.extend(round.into_records());

@@ -2,9 +2,12 @@
 
 use model::records::admission::is_entry;
 use model::records::case::i94::I94;
+use model::screening::verdict::State;
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
+use crate::services::cases::stays::warning;
+use crate::services::primary::advised::Advised;
 use crate::services::primary::correct_fields::traveller_of;
 use crate::services::primary::dispose::Dispositions;
 use crate::services::primary::lane::Vehicle;
@@ -26,7 +29,9 @@ impl Dispositions {
         let occasion = Occasion { encounter: crossing.encounter, direction: crossing.direction };
         let (travellers, vehicle) = ([traveller_of(crossing)], Vehicle { plate: "", conveyance: "" });
         let mut advised = self.screened_advice(admitted, occasion, crossing.mode, &travellers, vehicle).await?;
-        let mut facts = advised.pop().map(|it| it.entry).unwrap_or_default();
+        let Advised { state, entry: mut facts } = advised.swap_remove(0);
+        let is_on = !matches!(self.case_reader.entry_rules.get(&self.groups), Ok(None));
+        let has_failed = is_on && state == State::AskAgain && facts.traveller.is_none() && crossing.document.is_some();
         // A crossing does not store the expiry date printed in the passport, so use the one that this node read at the
         // lane, if any.
         let printed = self.inspector.parties.passport_expiry(crossing);
@@ -34,6 +39,9 @@ impl Dispositions {
         if let Some(passport) = facts.traveller.as_mut().and_then(|it| it.documents.first_mut()) {
             passport.expires = passport.expires.or(printed);
         }
-        Ok(self.apply_rules(entry, &facts, i94))
+        let mut notes = self.apply_rules(entry, &facts, i94);
+        let unchecked = warning("class_of_admission", "the entry rules could not be checked");
+        notes.extend(has_failed.then_some(Note { warning: unchecked, needs_reason: true }));
+        Ok(notes)
     }
 }

@@ -22,34 +22,28 @@ use crate::runtime::error::ApiError;
 pub struct RulesInForce(Decoded<ParsedTable>);
 
 struct ParsedTable {
-    is_on: bool,
-    rules: Result<Arc<EntryRules>, Invalid>,
-}
-
-impl ParsedTable {
-    fn rules(&self) -> Result<&Arc<EntryRules>, ApiError> {
-        self.rules.as_ref().map_err(|fault| ApiError::Internal(format!("the entry rules cannot be read: {fault}")))
-    }
+    home: Home,
+    rules: Result<Option<Arc<EntryRules>>, Invalid>,
 }
 
 impl RulesInForce {
     fn table(&self, groups: &Groups) -> Result<Arc<ParsedTable>, ApiError> {
         Ok(self.0.read(groups.get(GroupId::Directory)?, &ENTRY_RULES.key(&()), |state| {
             let table = stored(state, 0)?.unwrap_or_default();
-            Ok(ParsedTable { is_on: table.is_on, rules: table.rules().map(Arc::new) })
+            Ok(ParsedTable { home: table.home(), rules: table.in_force().map(|rules| rules.map(Arc::new)) })
         })?)
     }
 
     /// None while the rules are switched off. After an error the rules are unknown, so the caller must not report that
     /// a traveller may enter.
     pub fn get(&self, groups: &Groups) -> Result<Option<Arc<EntryRules>>, ApiError> {
-        let table = self.table(groups)?;
-        table.is_on.then(|| table.rules().cloned()).transpose()
+        let rules = self.table(groups)?.rules.clone();
+        rules.map_err(|fault| ApiError::Internal(format!("the entry rules cannot be read: {fault}")))
     }
 
     /// The state that the table is for, even while the rules are switched off.
     pub fn home(&self, groups: &Groups) -> Result<Home, ApiError> {
-        Ok(self.table(groups)?.rules()?.home())
+        Ok(self.table(groups)?.home)
     }
 }
 

@@ -26,15 +26,17 @@ use crate::services::pointers::Pointers;
 
 const DEADLINE: Duration = Duration::from_secs(3);
 const IDLE: Duration = Duration::from_secs(2);
+const RETRY_AFTER: Duration = Duration::from_secs(600);
 const REST_MIN: Duration = Duration::from_millis(5);
 
 /// How far this node has scanned a group. Losing it only repeats work.
 #[derive(Clone, Copy, Default)]
 struct Progress {
     scanned: SlotSet,
-    /// The slots with an I-94 that could not be decrypted. They are not stored as complete, so the next leader, or this
-    /// node after a restart, scans them again.
+    /// The slots with an I-94 that could not be decrypted. They are not stored as complete.
     unreadable: SlotSet,
+    /// When those slots are scanned again.
+    retry_at: Option<Instant>,
     /// The last record that was read in a slot whose scan has not ended.
     after: Option<RecordId>,
 }
@@ -111,8 +113,13 @@ impl StayIndexer {
 
     /// Handles one page. Returns whether it had any record.
     async fn step(&self, share: &Share, progress: &mut Progress) -> Result<bool> {
-        let Progress { scanned, unreadable, after } = *progress;
+        let Progress { scanned, unreadable, after, .. } = *progress;
         if share.slots().iter().all(|slot| scanned.contains(slot)) {
+            if !unreadable.is_empty()
+                && *progress.retry_at.get_or_insert(Instant::now() + RETRY_AFTER) <= Instant::now()
+            {
+                *progress = Progress::default();
+            }
             return Ok(false);
         }
         // This replica has reached the feature level, so it has every write of an earlier release.
@@ -151,7 +158,8 @@ impl StayIndexer {
             }
         }
         let scanned = scanned.iter().chain(complete.iter()).chain(page.completes.iter()).collect();
-        *progress = Progress { scanned, unreadable: unreadable.into_iter().collect(), after: page.after };
+        *progress =
+            Progress { scanned, unreadable: unreadable.into_iter().collect(), after: page.after, retry_at: None };
         Ok(!ids.is_empty())
     }
 

@@ -53,7 +53,7 @@ pub fn took_place(verdict: u16) -> bool {
 
 /// Selects the leaf that counts as an event's entry: the first in which the disclosure took place, so that retries
 /// count once. `leaves` are in log order, with their verdicts.
-pub fn entry<Position>(leaves: impl IntoIterator<Item = (Position, u16)>) -> Option<Position> {
+pub fn entry<Place>(leaves: impl IntoIterator<Item = (Place, u16)>) -> Option<Place> {
     leaves.into_iter().find(|(_, verdict)| took_place(*verdict)).map(|(position, _)| position)
 }
 

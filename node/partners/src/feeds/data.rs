@@ -9,8 +9,8 @@ use node_core::runtime::error::ApiError;
 use node_core::services::cases::visibility::SeenCase;
 use node_core::services::partners::link::Link;
 use node_core::services::primary::crossings::crossing_record;
-use proto::convert::documents::travel_document_to;
 use proto::convert::lookout_shown;
+use proto::convert::papers::paper_to;
 use proto::convert::subjects::subject_shown;
 use proto::v1;
 use serde_json::Value;
@@ -42,7 +42,9 @@ impl FeedService {
                 subject.documents.retain(is_whole);
                 json::write("Subject", &subject)
             }
-            ItemKind::TravelDocument => json::write("TravelDocument", &travel_document_to(&records.open_as(record)?)),
+            ItemKind::TravelDocument => {
+                json::write("TravelDocument", &paper_to(&records.open_as(record)?).document.unwrap_or_default())
+            }
             ItemKind::Crossing => self.crossing_data(record).await,
             ItemKind::Manifest => {
                 let (manifest, _) =

@@ -13,9 +13,9 @@ use node_core::records::{RecordType, unopened};
 use node_core::runtime::error::ApiError;
 use node_core::runtime::topology::NO_PORT;
 use node_core::services::cases::visibility::SeenCase;
-use proto::convert::documents::travel_document_to;
 use proto::convert::links::link_to;
 use proto::convert::lookout_shown;
+use proto::convert::papers::paper_to;
 use proto::convert::subjects::subject_shown;
 use proto::v1;
 use serde_json::Value;
@@ -83,7 +83,7 @@ impl FeedService {
         let data = match header.kind {
             K::Lookout => write("Lookout", &lookout_shown(&records.open(record)?)),
             K::Subject => json::write("Subject", &subject_shown(&records.open_as(record)?)),
-            K::TravelDocument => json::write("TravelDocument", &travel_document_to(&records.open_as(record)?)),
+            K::TravelDocument => document_data(paper_to(&records.open_as(record)?)),
             K::Crossing => self.crossing_data(record).await,
             K::Link => json::write("LinkRecord", &link_to(header, &records.open_as(record)?)),
             K::Manifest => json::write(
@@ -128,4 +128,14 @@ impl FeedService {
         };
         Ok((data?, attached_to))
     }
+}
+
+/// A document, with the passport that it is tied to if there is one.
+fn document_data(paper: v1::Paper) -> Result<Value, ApiError> {
+    let mut data = json::write("TravelDocument", &paper.document.unwrap_or_default())?;
+    if !paper.passport_number.is_empty() {
+        (data["passport_number"], data["passport_country"]) =
+            (paper.passport_number.into(), paper.passport_country.into());
+    }
+    Ok(data)
 }

@@ -61,3 +61,25 @@ fn f9_an_owner_gets_every_version_and_is_told_what_is_left_out() {
     let entries = &hub.user("keeper").call("Disclosures/List", json!({"agency": "FBI"}))["entries"];
     assert_eq!(each(entries, "nature"), json!(["a record handed over to its owner"]));
 }
+
+#[test]
+fn a_travel_authorisation_is_handed_over_with_its_decision_and_its_passport() {
+    let hub = hub();
+    let document = json!({"kind": "travel-authorisation", "number": "A1", "country": "USA", "status": "denied"});
+    let paper = json!({"document": document, "passport_number": "Z1234567", "passport_country": "IND"});
+    hub.user("ann").call("Papers/Create", json!({"paper": paper}));
+    let archive = json!({"id": "ARCHIVE", "name": "Archive", "active": true});
+    hub.user("isa-drafter").call("Agencies/Put", json!({"agency": archive}));
+    let owner = hub.agree("ARCHIVE", "isa", json!({"functions": [InterfaceExchange, Export], "datasets": ["tecs"]}));
+
+    let (mut lines, mut cursor) = (Vec::new(), json!(""));
+    while lines.is_empty() {
+        let request = json!({"dataset": "tecs", "agreement": "isa", "owner": "CBP", "cursor": cursor});
+        let mut page = owner.call("Feeds/HandOver", request);
+        (lines, cursor) = (page["lines"].as_array().unwrap().clone(), page["cursor"].take());
+        assert!(!lines.is_empty() || cursor != "", "{page}");
+    }
+    let data = &serde_json::from_str::<Value>(lines[0].as_str().unwrap()).unwrap()["data"];
+    let fields = ["kind", "status", "passport_number", "passport_country"].map(|field| &data[field]);
+    assert_eq!(fields, ["travel-authorisation", "denied", "Z1234567", "IND"]);
+}

@@ -40,7 +40,7 @@ impl SearchMetrics {
             records: registry.counter_vec("portcullis_index_records_total",
                 "Records written to the search index.", &["group"])?,
             shared: registry.counter_vec("portcullis_index_shared_records_total",
-                "Indexed records that the leader prepared.", &["group"])?,
+                "Records whose search index entries the leader computed for this replica.", &["group"])?,
             held: registry.gauge_vec("portcullis_index_records",
                 "Records per search index; level 4 has a separate index.", &["group", "index"])?,
         })

@@ -4,7 +4,7 @@
 use model::screening::entry::{Notice, OutcomeKind};
 
 use super::admission::{admit, decision, national};
-use super::stays::noon;
+use super::stays::{VISA, before, noon};
 use super::*;
 use crate::cluster::eventually;
 
@@ -344,4 +344,25 @@ fn an_open_overstay_leaves_no_permission_in_the_line() {
     ann.paper(&national(NAME, "CAN"), "B2", "2020-01-10", "2020-03-01");
     let review = (json!("compare"), "Needs a review: an overstay is open".to_string());
     eventually(|| (by_air(&ann, national(NAME, "CAN")) == review).then_some(()));
+}
+
+#[test]
+fn an_expired_visa_that_is_shown_refers_unless_it_is_revalidated_for_a_running_stay() {
+    let cluster = Cluster::start();
+    let today = noon(&cluster);
+    let (ann, omar) = (User::of(&cluster, "ann", "CBP"), national("Omar Haddad", "JOR"));
+    let mut visa = visa_of("Omar Haddad", "USA", "valid");
+    visa["document"]["expires"] = json!(before(today, 5));
+    ann.feed_papers("visas", &[visa]);
+    let verdict = |mode: &str| {
+        let (inspection, scan) =
+            (json!({"lane": "1", "mode": mode, "travellers": [omar]}), json!({"traveller": 1, "visa": VISA}));
+        ann.call("Primary/Examine", json!({"inspection": inspection, "scans": [scan]}))["verdict"].take()
+    };
+    eventually(|| (verdict("land")["reasons"] == json!(["visa-expired"])).then_some(()));
+
+    ann.paper(&omar, "B2", &before(today, 20), &today.plus(100).to_string());
+    let returning = eventually(|| Some(verdict("land")).filter(|it| it["state"] == "go"));
+    assert!(notices(&returning)[0].line.contains("on revalidated visa N4471902"), "{returning}");
+    assert_eq!(verdict("air")["reasons"], json!(["visa-expired"]));
 }

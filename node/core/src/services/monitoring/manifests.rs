@@ -25,7 +25,7 @@ impl ManifestWork {
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let quarantined =
             registry.counter("portcullis_manifests_quarantined_total", "Carriers' messages that could not be read.")?;
-        let help = "The time since the expected travellers of the groups that this node leads were known to be screened up to date.";
+        let help = "How far the rescreening of expected travellers is behind the lookouts, in the groups that this node leads.";
         let lag = registry.gauge("portcullis_manifests_lag_seconds", help)?;
         Ok(Self { turns: Arc::new(std::array::from_fn(|_| Mutex::new(()))), quarantined, lag })
     }

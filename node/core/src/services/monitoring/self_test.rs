@@ -21,7 +21,8 @@ impl SelfTestMetrics {
         let failures = "Failures of the self-test: a record was `missed`, or differs from `peers`.";
         let verified_at =
             "When the last pass began in which this node tested every record and missed none; 0 before the first.";
-        let verified = "Lookouts and reported documents that gave their advice in the last pass of the self-test.";
+        let verified =
+            "Lookouts and reported documents that the last pass of the self-test found with the right advice.";
         let records = "Lookouts and reported documents that were tested in a `pass`, or after a `change` or a failure.";
         let conditions = "1 for each condition that this node reports to `portcullis status`.";
         Ok(Self {
@@ -30,7 +31,7 @@ impl SelfTestMetrics {
                 .add(Counter::new("portcullis_self_test_busy_seconds_total", "Time that the self-test has worked.")?)?,
             records: registry.counter_vec("portcullis_self_test_records_total", records, &["cause"])?,
             failed: registry
-                .gauge("portcullis_self_test_failed", "1 while a failed self-test stops this node's GO.")?,
+                .gauge("portcullis_self_test_failed", "1 while this node gives no GO because its self-test failed.")?,
             verified_at: registry.gauge("portcullis_self_test_verified_timestamp_seconds", verified_at)?,
             verified: registry.gauge_vec("portcullis_self_test_verified_records", verified, &["kind"])?,
             conditions: registry.gauge_vec("portcullis_node_condition", conditions, &["code", "severity"])?,

@@ -55,6 +55,8 @@ pub struct EntryAdvice {
     /// The visa or authorisation that the verdict's line names.
     pub record: Option<StoredRecord>,
     pub support: Support,
+    /// Whether the visa that was shown has run out, but a rule accepts it for this return (automatic revalidation).
+    pub(crate) revalidates_shown_visa: bool,
 }
 
 impl EntryAdvice {
@@ -62,7 +64,7 @@ impl EntryAdvice {
     pub(crate) fn review_overstay(&mut self) {
         if matches!(self.assessment.outcome, Outcome::MayEnter { .. }) {
             (self.assessment.outcome, self.assessment.rule) = (Outcome::Missing(Lack::Overstay), None);
-            (self.record, self.support) = (None, Support::UnnamedRecord);
+            (self.record, self.support, self.revalidates_shown_visa) = (None, Support::UnnamedRecord, false);
         }
     }
 
@@ -187,7 +189,11 @@ impl EntryAdviser {
             Outcome::MayEnter { .. } | Outcome::NoData(_) => None,
         };
         let record = named.and_then(|it| it.record.clone());
-        Ok(Some(EntryAdvice { assessment, traveller, flag, record, support }))
+        let is_revalidated = matches!(&assessment.outcome,
+            Outcome::MayEnter { proposed, .. } if matches!(proposed.basis, Basis::Revalidated(_)));
+        let shown_id = history.and_then(|it| Some(it.visa.as_ref()?.record.as_ref()?.header.id));
+        let revalidates_shown_visa = is_revalidated && record.as_ref().is_some_and(|it| Some(it.header.id) == shown_id);
+        Ok(Some(EntryAdvice { assessment, traveller, flag, record, support, revalidates_shown_visa }))
     }
 }
 

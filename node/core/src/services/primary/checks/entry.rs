@@ -61,6 +61,7 @@ impl Check for EntryCheck {
                 || earlier.flags.raised.iter().any(|(at, flag)| *at == position && flag.state() == State::Refer);
             let flag = advice.flag.filter(|_| !is_referred);
             findings.extend(flag.map(|flag| (position, Finding::of_flag(flag, Flag::EntryUnknown))));
+            findings.extend(advice.revalidates_shown_visa.then_some((position, Finding::VisaRevalidated)));
             let paper = advice.record.as_ref().map(|it| it.header.id);
             findings.push((position, Finding::EntryLine { notice: advice.notice(position), paper }));
             findings.extend(advice.record.map(|record| (position, Finding::Shown(Box::new(record)))));

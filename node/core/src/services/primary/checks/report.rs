@@ -56,6 +56,9 @@ pub enum Finding {
     },
     /// The answers behind the partners' flags, for the referral case.
     Partners(PartnerFindings),
+    /// An entry rule accepts the visa that was shown, although it has expired or is used up. This withdraws those two
+    /// flags, and is the only finding that withdraws any.
+    VisaRevalidated,
 }
 
 /// What could not be checked.
@@ -118,6 +121,10 @@ impl Report {
             Finding::Travels { papers, history } => {
                 let member = self.member(position);
                 (member.papers, member.history) = (papers, *history);
+            }
+            Finding::VisaRevalidated => {
+                let run_out = [(position, Flag::VisaExpired), (position, Flag::VisaEntriesUsed)];
+                self.flags.raised.retain(|raised| !run_out.contains(raised));
             }
             Finding::Entry(traveller) => self.member(position).entry = Some(traveller),
             Finding::EntryLine { notice, paper } => {

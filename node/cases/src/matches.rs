@@ -135,8 +135,10 @@ impl CaseService {
         if record.header.state != RecordState::Active {
             return Err(Invalid::new("lookout", "was removed and needs no override: reject the match".into()).into());
         }
-        let (wanted, person) =
-            (self.records.open(&record)?, self.case_reader.shown_people(case).await?.pop().unwrap_or_default());
+        let (wanted, person) = (
+            self.records.decrypt_lookout(&record)?,
+            self.case_reader.shown_people(case).await?.pop().unwrap_or_default(),
+        );
         let mut override_request = message::RecordOverrideRequest {
             request_id: id_of_request.to_string(),
             lookout: lookout.to_string(),

@@ -119,7 +119,7 @@ impl CaseService {
         walk.tokens.push(self.records.keys().ring().crossing(&Way::Encounter(outcome.encounter)));
         while let Some(row) = walk.next_row().await? {
             let Some(record) = walk.record(row).await? else { continue };
-            let other: Crossing = self.records.open_as(&record)?;
+            let other: Crossing = self.records.decrypt_as(&record)?;
             if (&other.disposition, &other.class_of_admission) == (&outcome.disposition, &outcome.class_of_admission)
                 && (Person::of(&other).is(&Person::of(outcome)) || decides_referral(&other, outcome))
             {

@@ -62,7 +62,7 @@ impl Host for PeerHost {
     }
 
     fn is_reported(&self, document: &StoredRecord) -> bool {
-        !self.records.open_as::<TravelDocument>(document).is_ok_and(|it| it.status == DocumentStatus::Valid)
+        !self.records.decrypt_as::<TravelDocument>(document).is_ok_and(|it| it.status == DocumentStatus::Valid)
     }
 
     fn awaits_key(&self, record: &StoredRecord) -> bool {

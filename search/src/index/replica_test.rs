@@ -242,7 +242,7 @@ fn outlines_distinguish_records_with_one_matching_word() {
     follows_the_predicate(steps.collect(), queries).expect("the same candidates");
 }
 
-/// Too large for a property test: more than one chunk of records, and frequent words whose lists are only partly read.
+/// Too large for a property test: several chunks of records, and words whose posting lists are only partly read.
 #[test]
 fn a_long_list_agrees_with_is_candidate() {
     const RECORDS: usize = 70_000;
@@ -289,7 +289,7 @@ fn a_long_list_agrees_with_is_candidate() {
     }
 }
 
-/// Lists that are long enough to be read only near the query's birth date.
+/// Posting lists so long that only the entries near the query's birth date are read.
 #[test]
 fn no_candidate_is_skipped_for_its_birth_date() {
     let (index, tables) = memory();

@@ -24,7 +24,7 @@ use model::keys::seal::Scope;
 use model::records::record::{RecordKind, StoredRecord};
 use node_core::audit::{Pipeline, Released};
 use node_core::gate::{Admitted, Gate};
-use node_core::records::{DATASET, Records, unopened};
+use node_core::records::{DATASET, Records, crypto_error};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::services::audit_events::visibility::AuditRedactor;
@@ -177,7 +177,7 @@ impl DisclosureService {
         let plain = codec::encode(&text).map_err(|error| ApiError::Internal(error.to_string()))?;
         let content = self.records.keys().ring().content(&[&record.0[..], &plain].concat());
         let scope = Scope::DisclosureCase(DisclosureCase::id_of(id_of_request));
-        let text = self.records.keys().seal(scope, &plain).map_err(|error| unopened("a case", &error))?;
+        let text = self.records.keys().seal(scope, &plain).map_err(|error| crypto_error("a case", &error))?;
         self.writer
             .change_privileges(DISCLOSURE_REQUEST, admitted, &request.request_id, |event| {
                 Command::RequestDisclosure(RequestDisclosure { record, content, text, event })
@@ -276,7 +276,7 @@ impl DisclosureService {
 
     fn open_case(&self, case: &DisclosureCase) -> Result<CaseText, ApiError> {
         let plain = self.records.keys().open(Scope::DisclosureCase(case.id), &case.text);
-        let plain = plain.map_err(|error| unopened(&format!("case {}", case.id), &error))?;
+        let plain = plain.map_err(|error| crypto_error(&format!("case {}", case.id), &error))?;
         codec::decode(&plain).map_err(|error| ApiError::Internal(format!("case {}: {error}", case.id)))
     }
 

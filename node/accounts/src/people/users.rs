@@ -135,7 +135,7 @@ impl UserService {
         let reader = self.people.reader(USER_PERSONAL, admitted).await?;
         let found = self.shards.directory(admitted, |state| state.profile(user)).await?;
         let found = found.filter(|profile| reader.viewer().sees_account(profile));
-        Ok(found.map(|profile| self.records.open_personal(&profile)).transpose()?.and_then(|it| it.social_security))
+        Ok(found.map(|profile| self.records.decrypt_personal(&profile)).transpose()?.and_then(|it| it.social_security))
     }
 
     async fn get_user(
@@ -156,7 +156,7 @@ impl UserService {
         let found = found.filter(|(profile, ..)| reader.viewer().sees_account(profile));
         let (mut profile, principal, key) = found.ok_or(ApiError::NoRecord)?;
         refresh_activity(self.groups.get(GroupId::Directory)?, std::slice::from_mut(&mut profile)).await?;
-        let personal = self.records.open_personal(&profile)?;
+        let personal = self.records.decrypt_personal(&profile)?;
         let key = key.and_then(|key| key.verifier(self.gate.cluster()));
         let signing_key = key.map(|key| key.to_string()).unwrap_or_default();
         let lacks = standing_denials(&principal, admitted.at);

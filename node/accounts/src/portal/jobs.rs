@@ -13,7 +13,7 @@ use model::identity::ssn;
 use model::records::job::{JobPart, PART_BYTES_MAX, PartId, SUMMARY, SUMMARY_BYTES_MAX, owner_of};
 use model::records::lookout::bounded;
 use node_core::gate::{Admitted, Need};
-use node_core::records::{DATASET, unopened};
+use node_core::records::{DATASET, crypto_error};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::services::requests::{Call, request_id};
@@ -55,7 +55,7 @@ rpcs! { jobs_server::Jobs for PortalService, |service, admitted, call, it| {
 
 impl PortalService {
     fn decrypt_part(&self, JobPart { id, sealed, .. }: JobPart) -> Result<Vec<u8>, ApiError> {
-        self.records.keys().open(Body::JobPart(id).scope(), &sealed).map_err(|error| unopened("a job", &error))
+        self.records.keys().open(Body::JobPart(id).scope(), &sealed).map_err(|error| crypto_error("a job", &error))
     }
 
     async fn put_part(
@@ -71,7 +71,7 @@ impl PortalService {
         let (keys, owner, records) = (self.records.keys(), id.owner, record_ids(&request.records)?);
         keys.ready_for(DATASET, admitted.left()?).await?;
         let sealed = keys.seal_record(DATASET, Body::JobPart(id.clone()).scope(), &request.content);
-        let sealed = sealed.map_err(|error| unopened("a job", &error))?;
+        let sealed = sealed.map_err(|error| crypto_error("a job", &error))?;
         let command = PutJobPart {
             part: JobPart { id, version: request.expected_version.saturating_add(1), records, sealed },
             content: keys.ring().content(&request.encode_to_vec()),

@@ -161,7 +161,7 @@ impl ProposalService {
         };
         let (proposal, mut shown, holders) = self.read(admitted, read).await?;
         for (user, sealed) in holders {
-            shown.holders.push(holder_to(user.to_string(), &self.records.open_holder(&user, &sealed)?));
+            shown.holders.push(holder_to(user.to_string(), &self.records.decrypt_holder(&user, &sealed)?));
         }
         let body = message::GetProposalResponse { proposal: Some(shown), audit: None };
         self.people.release_objects(GET, admitted, body, vec![reference(&proposal)]).await

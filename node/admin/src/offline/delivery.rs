@@ -173,9 +173,9 @@ impl IslandService {
         let (found, mut finals, mut cases) = (self.store.get_many(&wanted).await?, Vec::new(), Vec::new());
         for record in found.into_iter().flatten().filter(|it| it.header.owner.as_str() == pending.header.agency) {
             if record.header.kind == RecordKind::I94 {
-                cases.push((record.header.id, records.open_as::<Case>(&record)?));
+                cases.push((record.header.id, records.decrypt_as::<Case>(&record)?));
             } else if record.header.kind == RecordKind::Crossing {
-                let crossing: Crossing = records.open_as(&record)?;
+                let crossing: Crossing = records.decrypt_as(&record)?;
                 if referred.iter().any(|referral| decides_referral(&crossing, referral)) {
                     finals.push((record.header.created, vec![(record.header.id, crossing)]));
                 }
@@ -200,7 +200,7 @@ impl IslandService {
                 (self.records.case_token(&CaseKey::encounter(crossing.encounter)), Vec::new());
             for row in self.store.timeline(&[token], None, PAGE_MAX).await? {
                 let Some(record) = self.store.get(row.dataset, row.id).await? else { continue };
-                let file: CaseFile = self.records.open_as(&record)?;
+                let file: CaseFile = self.records.decrypt_as(&record)?;
                 if let Details::Secondary(referral) = &file.case.details
                     && record.header.owner.as_str() == pending.header.agency
                     && row.at <= pending.decided.at

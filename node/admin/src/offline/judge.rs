@@ -442,7 +442,7 @@ impl IslandService {
         let Some(record) = record.filter(|record| record.header.created.by.as_str() != caller) else {
             return Ok(false);
         };
-        Ok(self.records.open(&record)?.wishes().hold_of(true))
+        Ok(self.records.decrypt_lookout(&record)?.wishes().hold_of(true))
     }
 
     /// Notifies lookout owners of late hits. Also notifies them of the hits that were shown, because the island could

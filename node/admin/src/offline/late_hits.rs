@@ -157,7 +157,7 @@ impl IslandService {
         let (id, version) = (RecordId(result.id), result.version);
         let record = self.store.watched(id, Some(version))?;
         let Some(record) = record else { return Ok(None) };
-        let lookout = self.records.open(&record)?;
+        let lookout = self.records.decrypt_lookout(&record)?;
         Ok(Some(message::LateHit {
             asked: subject,
             id: id.to_string(),

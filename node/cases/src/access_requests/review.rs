@@ -175,7 +175,7 @@ impl AccessService {
         access_request(&seen.case)?;
         let (mut choices, expect) = self.stored_choices(admitted, id).await?;
         let based_on = cases.store.any(id, request.expected_version).await?.ok_or(ApiError::NoRecord)?;
-        let logged = cases.records.open_as::<Case>(&based_on)?.log.len() as u64;
+        let logged = cases.records.decrypt_as::<Case>(&based_on)?.log.len() as u64;
         for Key { record, content } in keys {
             let (decision, exemption) = (request.decision.clone(), exemption.clone());
             choices.set(Choice { record, content, decision, exemption, logged });

@@ -19,7 +19,7 @@ const LATE_DAYS: u32 = 3;
 
 impl Scanner {
     pub(super) fn flight_facts(&self, record: &StoredRecord) -> Result<Facts, ApiError> {
-        let flight: Flight = self.records.open_as(record)?;
+        let flight: Flight = self.records.decrypt_as(record)?;
         let (counts, is_expected) = (flight.counts.clone(), flight.plan().is_cancelled != Some(true));
         let mut shown = flight.message(&record.header).encode_to_vec();
         for count in Count::ALL.iter().filter(|count| !matches!(count, Count::OpenHits | Count::WithFindings)) {
@@ -46,7 +46,7 @@ impl Scanner {
     }
 
     pub(super) fn traveller_facts(&self, record: &StoredRecord) -> Result<Facts, ApiError> {
-        let entry: Passenger = self.records.open_as(record)?;
+        let entry: Passenger = self.records.decrypt_as(record)?;
         let (is_open, now, mut findings) = (entry.is_open(), self.now(), Vec::new());
         for finding in entry.vetting.undecided().filter(|_| is_open) {
             let lookout = match finding.lookout {

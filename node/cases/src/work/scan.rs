@@ -126,13 +126,13 @@ impl Scanner {
             Source::Flights => return self.flight_facts(record).map(Some),
             Source::Travellers => return self.traveller_facts(record).map(Some),
             Source::Crossings(_) => {
-                let crossing: Crossing = self.records.open_as(record)?;
+                let crossing: Crossing = self.records.decrypt_as(record)?;
                 let (officer, is_referred, lane) = (created.by.clone(), crossing.is_referred(), crossing.lane);
                 return Ok(Some(Facts::Crossing { at: created.at, lane, officer, is_referred }));
             }
             _ => {}
         }
-        let file: CaseFile = self.records.open_as(record)?;
+        let file: CaseFile = self.records.decrypt_as(record)?;
         let (case, state) = (&file.case, file.case.state);
         Ok(match &case.details {
             Details::Secondary(_) if *source == Source::Escalations => Some(self.escalation_facts(&file)?),

@@ -16,7 +16,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(3);
 
 /// Runs until the node stops, and acts while it leads the group.
-pub(crate) async fn keep(groups: Groups, group: Group, stopping: CancellationToken) {
+pub(crate) async fn run(groups: Groups, group: Group, stopping: CancellationToken) {
     while stopping.run_until_cancelled(group.pause(INTERVAL)).await.is_some() {
         if let Some(Err(error)) = stopping.run_until_cancelled(step(&groups, &group)).await {
             tracing::info!(group = %group.id(), %error, "change events do not use every audit group yet");

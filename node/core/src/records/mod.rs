@@ -172,7 +172,7 @@ impl Records {
         // No `..`, so that a new field must be handled here.
         let Heading { id, kind, subject, dataset, owner, level, labels, source, expires } = heading;
         let sealed = self.keys.seal_near(bucket, Scope::Record(dataset, id), &plain);
-        let sealed = sealed.map_err(|error| unopened("a new body", &error))?;
+        let sealed = sealed.map_err(|error| crypto_error("a new body", &error))?;
         let mut tokens = self.numbers(numbers);
         tokens.sort_unstable();
         let content = ring.content(&plain);
@@ -185,7 +185,7 @@ impl Records {
     }
 
     /// The blocking keys (coarse keys that select match candidates) of a lookout's names and birth dates, as tokens.
-    pub fn clues(&self, of: &Lookout) -> Vec<Token> {
+    pub fn blocking_key_tokens(&self, of: &Lookout) -> Vec<Token> {
         let ring = self.keys.ring();
         search::clues(of).iter().map(|clue| ring.clue(clue)).collect()
     }
@@ -233,15 +233,15 @@ impl Records {
     }
 
     /// Decrypts a lookout.
-    pub fn open(&self, record: &StoredRecord) -> Result<Lookout, ApiError> {
-        self.open_as(record)
+    pub fn decrypt_lookout(&self, record: &StoredRecord) -> Result<Lookout, ApiError> {
+        self.decrypt_as(record)
     }
 
     /// Decrypts a record of `T`'s kind. Another kind is an error, never misread as `T`.
-    pub fn open_as<T: Stored>(&self, record: &StoredRecord) -> Result<T, ApiError> {
+    pub fn decrypt_as<T: Stored>(&self, record: &StoredRecord) -> Result<T, ApiError> {
         let header = &record.header;
         let plain = self.keys.open(Scope::Record(header.dataset, header.id), &record.sealed);
-        let plain = plain.map_err(|error| unopened(&format!("record {}", header.id), &error))?;
+        let plain = plain.map_err(|error| crypto_error(&format!("record {}", header.id), &error))?;
         codec::decode(&plain).map_err(|error| ApiError::Internal(format!("record {}: {error}", header.id)))
     }
 
@@ -264,17 +264,17 @@ impl Records {
                 .keys
                 .ring()
                 .content(&codec::encode(&opened.content).map_err(|error| ApiError::Internal(error.to_string()))?),
-            sealed: sealed.map_err(|error| unopened("a new body", &error))?,
+            sealed: sealed.map_err(|error| crypto_error("a new body", &error))?,
         })
     }
 
     /// Decrypts an override.
-    pub fn open_override(&self, stored: &StoredOverride) -> Result<Opened, ApiError> {
+    pub fn decrypt_override(&self, stored: &StoredOverride) -> Result<Opened, ApiError> {
         let header = &stored.header;
         let failed = |error: String| ApiError::Internal(format!("override {}: {error}", header.id));
         let scope = Scope::Override(header.dataset, header.lookout, header.id);
         let plain = self.keys.open(scope, &stored.sealed);
-        let plain = plain.map_err(|error| unopened(&format!("override {}", header.id), &error))?;
+        let plain = plain.map_err(|error| crypto_error(&format!("override {}", header.id), &error))?;
         Opened::decode(&plain).map_err(|error| failed(error.to_string()))
     }
 
@@ -284,33 +284,34 @@ impl Records {
         let scope = Scope::Account(Party::User(user.clone()).object());
         Ok((
             self.keys.ring().content(&plain),
-            self.keys.seal(scope, &plain).map_err(|error| unopened("a body", &error))?,
+            self.keys.seal(scope, &plain).map_err(|error| crypto_error("a body", &error))?,
         ))
     }
 
     /// Decrypts an account holder's personal data.
-    pub fn open_personal(&self, profile: &Profile) -> Result<Personal, ApiError> {
-        self.open_holder(&profile.user, &profile.personal)
+    pub fn decrypt_personal(&self, profile: &Profile) -> Result<Personal, ApiError> {
+        self.decrypt_holder(&profile.user, &profile.personal)
     }
 
     /// Decrypts the personal data of an account that may not exist yet.
     #[doc(hidden)]
-    pub fn open_holder(&self, user: &UserId, personal: &Sealed) -> Result<Personal, ApiError> {
+    pub fn decrypt_holder(&self, user: &UserId, personal: &Sealed) -> Result<Personal, ApiError> {
         let failed = |error: String| ApiError::Internal(format!("account {user}: {error}"));
         let scope = Scope::Account(Party::User(user.clone()).object());
-        let plain = self.keys.open(scope, personal).map_err(|error| unopened(&format!("account {user}"), &error))?;
+        let plain =
+            self.keys.open(scope, personal).map_err(|error| crypto_error(&format!("account {user}"), &error))?;
         codec::decode(&plain).map_err(|error| failed(error.to_string()))
     }
 
     /// Encrypts a list position as a page token of constant length, because it may point at a record that is hidden
     /// from the caller.
-    pub fn place_token(&self, place: &[u8]) -> Result<String, ApiError> {
-        let sealed = self.keys.seal(Scope::ListPosition, place).map_err(|error| unopened("a body", &error))?;
+    pub fn encrypt_page_token(&self, place: &[u8]) -> Result<String, ApiError> {
+        let sealed = self.keys.seal(Scope::ListPosition, place).map_err(|error| crypto_error("a body", &error))?;
         Ok(to_hex(&[&sealed.key.to_be_bytes()[..], &sealed.nonce, &sealed.ciphertext].concat()))
     }
 
     /// Decrypts a page token. The length of the result tells which list it is for.
-    pub fn place_of(&self, token: &str) -> Option<Vec<u8>> {
+    pub fn decrypt_page_token(&self, token: &str) -> Option<Vec<u8>> {
         let bytes = from_hex(token)?;
         let (key, rest) = bytes.split_first_chunk::<4>()?;
         let (nonce, ciphertext) = rest.split_first_chunk::<12>()?;
@@ -321,7 +322,7 @@ impl Records {
 
     /// A visible record as an API message.
     pub fn message(&self, record: &Visible<StoredRecord>) -> Result<v1::LookoutRecord, ApiError> {
-        let (record, lookout) = (record.get(), self.open(record.get())?);
+        let (record, lookout) = (record.get(), self.decrypt_lookout(record.get())?);
         let (lookout, life) = (Some(lookout_shown(&lookout)), life_message(&record.header.life));
         Ok(v1::LookoutRecord { lookout, life, ..message_of!(LookoutRecord, &record.header) })
     }
@@ -329,7 +330,7 @@ impl Records {
 
 /// Decrypts an event's payload. None if the payload or its key was destroyed after its retention month ended; before
 /// that, a missing one is an error.
-pub fn open_event(
+pub fn decrypt_event(
     keys: &Keys,
     leaf: &Leaf,
     payload: Option<&Sealed>,
@@ -343,7 +344,7 @@ pub fn open_event(
         // key, so decryption fails instead of reporting an unknown key.
         Some(Err(SealError::Broken)) if destroyed && leaf.spooled.is_some() => return Ok(None),
         None => return Err(damaged("its payload is missing".into())),
-        Some(plain) => plain.map_err(|error| unopened(&format!("audit leaf {}", leaf.index), &error))?,
+        Some(plain) => plain.map_err(|error| crypto_error(&format!("audit leaf {}", leaf.index), &error))?,
     };
     EventPayload::from_cbor(&plain).map(Some).map_err(|error| damaged(error.to_string()))
 }
@@ -377,7 +378,7 @@ fn life_message(life: &Life) -> Option<v1::Life> {
 
 /// The error for a failed decryption or encryption. An unknown key may only be missing from this directory replica, so
 /// another node may succeed.
-pub fn unopened(what: &str, error: &SealError) -> ApiError {
+pub fn crypto_error(what: &str, error: &SealError) -> ApiError {
     let reason = format!("{what}: {error}");
     match error {
         SealError::UnknownKey(_) | SealError::NoKey(_) => {
@@ -422,7 +423,7 @@ mod tests {
             let stored = StoredLeaf::record(&draft, 9, recorded, None, None).expect("records");
             let leaf = stored.open(9).expect("a leaf with its payload");
             let read = |ring: &Keyring, payload: Option<&Sealed>| {
-                open_event(&Keys::for_records(ring.clone()), &leaf, payload, now).map_err(|error| error.code())
+                decrypt_event(&Keys::for_records(ring.clone()), &leaf, payload, now).map_err(|error| error.code())
             };
             assert_eq!(read(&ring, stored.payload.as_ref()), Ok(Some(payload)));
             let without = |code: &'static str| if is_over { Ok(None) } else { Err(code) };
@@ -435,7 +436,7 @@ mod tests {
 
     #[test]
     fn an_unknown_key_is_retryable_on_another_node_but_a_corrupt_body_is_not() {
-        let code = |error| unopened("record 1", &error).code();
+        let code = |error| crypto_error("record 1", &error).code();
         assert_eq!((code(SealError::UnknownKey(16)), code(SealError::Broken)), ("unavailable", "internal"));
     }
 }

@@ -201,7 +201,7 @@ impl<'a> Circles<'a> {
 
     /// The people near an account's holder, excluding the many colleagues.
     pub fn without_colleagues(&self, profile: &Profile) -> Result<Circle, ApiError> {
-        let near = own(&self.records.open_personal(profile)?);
+        let near = own(&self.records.decrypt_personal(profile)?);
         let ready = near.iter().map(|near| Arc::new(Acquaintance::new(&near.person, self.tables))).collect();
         let mut circle = Circle { near, ready, others: 0 };
         let off_limits = self.protected.iter().filter(|(_, may_ask)| !may_ask.contains(profile.user.as_str()));
@@ -215,7 +215,7 @@ impl<'a> Circles<'a> {
             return Ok(Some(ready.clone()));
         }
         let Some(profile) = self.directory.read(|state| state.profile(user))? else { return Ok(None) };
-        let ready = ready(Person::holder(&self.records.open_personal(&profile)?), self.tables);
+        let ready = ready(Person::holder(&self.records.decrypt_personal(&profile)?), self.tables);
         if self.prepared.people.len() >= self.prepared.capacity {
             self.prepared.people.clear();
         }

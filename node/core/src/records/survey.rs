@@ -141,19 +141,19 @@ impl Survey {
         let is_active = header.state == RecordState::Active;
         let (basis, is_in_force) = match header.kind {
             RecordKind::Crossing => {
-                let crossing: Crossing = self.records.open_as(record)?;
+                let crossing: Crossing = self.records.decrypt_as(record)?;
                 encounter = Some(crossing.encounter);
                 (Basis::of_crossing(&crossing, header.created.at), false)
             }
             RecordKind::TravelDocument | RecordKind::EnhancedDocument => {
-                let document: TravelDocument = self.records.open_as(record)?;
+                let document: TravelDocument = self.records.decrypt_as(record)?;
                 // A denied application is kept only for its retention term. A document reported lost, stolen or revoked
                 // stays in force beyond it, because a traveller may still present it.
                 let is_denial = is_application(header) && document.status != DocumentStatus::Valid;
                 (plain.with_document(&document), is_active && !is_denial && document.is_needed_on(self.on))
             }
             kind if kind.is_case() => {
-                let case: Case = self.records.open_as(record)?;
+                let case: Case = self.records.decrypt_as(record)?;
                 (plain.with_case(&case), case.is_needed_on(header, self.on))
             }
             _ => (plain, is_lookout_in_force(header, self.on)),
@@ -164,7 +164,7 @@ impl Survey {
             _ if row.is_held => (Status::Held, None),
             _ if is_in_force => (Status::InForce, None),
             RecordKind::Manifest => {
-                (Status::Due, Some(RetainedBy::Flight(self.records.open_as::<Passenger>(record)?.flight)))
+                (Status::Due, Some(RetainedBy::Flight(self.records.decrypt_as::<Passenger>(record)?.flight)))
             }
             _ => {
                 (Status::Due, encounter.map(|it| RetainedBy::Matter(self.records.case_token(&CaseKey::encounter(it)))))
@@ -184,7 +184,7 @@ impl Survey {
         let mut all_links = Vec::from_iter(links.values().flatten().copied());
         // A link that only separates a traveller from a lookout must not retain the crossing.
         for (id, link) in self.find(all_links.clone()).await? {
-            if self.records.open_as::<Link>(&link.record).is_ok_and(|link| link.separation().is_some()) {
+            if self.records.decrypt_as::<Link>(&link.record).is_ok_and(|link| link.separation().is_some()) {
                 all_links.retain(|other| *other != id);
             }
         }
@@ -221,7 +221,7 @@ impl Survey {
         let header = &record.header;
         // An open I-94 is a stay, not an enforcement matter.
         let is_case = header.kind.is_case() && header.kind != RecordKind::I94 && header.state == RecordState::Active;
-        let is_open = is_case && self.records.open_as::<Case>(record)?.state.is_open();
+        let is_open = is_case && self.records.decrypt_as::<Case>(record)?.state.is_open();
         Ok(is_open || is_lookout_in_force(header, self.on) || *is_held)
     }
 
@@ -254,10 +254,10 @@ impl Records {
     /// The record that an attachment belongs to, or the ends of a link.
     pub fn parents(&self, record: &StoredRecord) -> Result<Vec<RecordId>> {
         Ok(match record.header.kind {
-            RecordKind::Image => vec![self.open_as::<Image>(record)?.record],
-            RecordKind::Note => vec![self.open_as::<Discrepancy>(record)?.record],
-            RecordKind::Biometric => vec![self.open_as::<Biometric>(record)?.crossing],
-            RecordKind::Link => self.open_as::<Link>(record)?.ends().to_vec(),
+            RecordKind::Image => vec![self.decrypt_as::<Image>(record)?.record],
+            RecordKind::Note => vec![self.decrypt_as::<Discrepancy>(record)?.record],
+            RecordKind::Biometric => vec![self.decrypt_as::<Biometric>(record)?.crossing],
+            RecordKind::Link => self.decrypt_as::<Link>(record)?.ends().to_vec(),
             _ => Vec::new(),
         })
     }

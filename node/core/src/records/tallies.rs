@@ -89,7 +89,7 @@ impl Records {
         let page = share.read(|state| state.slot_records(CROSSINGS, slot, *after, PAGE))?;
         *after = page.rows.last().filter(|_| page.cut).map(|last| last.header.id);
         for record in page.rows.iter().filter(|it| is_counted(&it.header) && token_of(&it.header).is_none()) {
-            let crossing: Crossing = self.open_as(record)?;
+            let crossing: Crossing = self.decrypt_as(record)?;
             tokens.push((record.header.id, self.keys().ring().tally(&crossing, &record.header.owner)));
         }
         Ok(page.rows.len())

@@ -29,9 +29,9 @@ impl ChangedRecords {
         for record in changed.iter().filter(|record| record.header.state == RecordState::Active) {
             all.tokens.extend(&record.header.tokens);
             if record.header.kind == RecordKind::Lookout {
-                all.lookouts.push(PreparedRecord::new(&records.open(record)?, tables));
+                all.lookouts.push(PreparedRecord::new(&records.decrypt_lookout(record)?, tables));
             } else if record.header.kind == RecordKind::TravelDocument {
-                let document: TravelDocument = records.open_as(record)?;
+                let document: TravelDocument = records.decrypt_as(record)?;
                 all.revoked.extend(document.birth_date.filter(|_| document.status == DocumentStatus::Revoked));
             }
         }

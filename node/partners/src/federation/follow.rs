@@ -24,7 +24,7 @@ impl FederationService {
         admitted: &Admitted,
         request: message::FollowPartnersRequest,
     ) -> Reply<message::FollowPartnersResponse> {
-        let ticket = self.records.place_of(&request.token).and_then(|bytes| Ticket::decode(&*bytes).ok());
+        let ticket = self.records.decrypt_page_token(&request.token).and_then(|bytes| Ticket::decode(&*bytes).ok());
         let is_own =
             |it: &Ticket| it.kind == TICKET && it.user == admitted.caller.user.as_str() && !is_system(admitted);
         let ticket = ticket.filter(is_own).ok_or_else(no_query)?;

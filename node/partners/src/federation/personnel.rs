@@ -67,7 +67,7 @@ impl FederationService {
             )));
         }
         let account = self.account_to_verify(admitted, &request.user).await?;
-        let personal = self.records.open_personal(&account)?;
+        let personal = self.records.decrypt_personal(&account)?;
         let subject = message::PartnerSubject {
             name: personal.name,
             birth_date: personal.birth_date.map(|date| date.to_string()).unwrap_or_default(),

@@ -81,17 +81,19 @@ pub fn item_version(floor: UnixMillis, at: UnixMillis, number: u64) -> u64 {
 }
 
 pub fn seal<T: Stored>(records: &Records, cursor: &T) -> Result<String, ApiError> {
-    records.place_token(&codec::encode(cursor).map_err(|error| ApiError::Internal(error.to_string()))?)
+    records.encrypt_page_token(&codec::encode(cursor).map_err(|error| ApiError::Internal(error.to_string()))?)
 }
 
 pub fn open<T: Stored>(records: &Records, token: &str) -> Option<T> {
-    codec::decode(&records.place_of(token)?).ok()
+    codec::decode(&records.decrypt_page_token(token)?).ok()
 }
 
 /// Whether a token names an earlier key than the one that new tokens get.
 pub fn has_old_key(records: &Records, token: &str) -> Result<bool, ApiError> {
     let key = |token: &str| u32::from_str_radix(token.get(..KEY_DIGITS)?, 16).ok();
-    Ok(key(token).zip(key(&records.place_token(&[])?)).is_some_and(|(used, current)| (1..current).contains(&used)))
+    Ok(key(token)
+        .zip(key(&records.encrypt_page_token(&[])?))
+        .is_some_and(|(used, current)| (1..current).contains(&used)))
 }
 
 pub fn unknown(of: &str) -> ApiError {

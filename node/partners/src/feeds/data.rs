@@ -33,17 +33,17 @@ impl FeedService {
         let is_whole = |document: &v1::Document| !ssn::is_masked(&document.number);
         match revision.class.1 {
             ItemKind::Lookout => {
-                let mut lookout = lookout_shown(&records.open(record)?);
+                let mut lookout = lookout_shown(&records.decrypt_lookout(record)?);
                 lookout.documents.retain(is_whole);
                 write("Lookout", &lookout)
             }
             ItemKind::Subject => {
-                let mut subject = subject_shown(&records.open_as(record)?);
+                let mut subject = subject_shown(&records.decrypt_as(record)?);
                 subject.documents.retain(is_whole);
                 json::write("Subject", &subject)
             }
             ItemKind::TravelDocument => {
-                json::write("TravelDocument", &paper_to(&records.open_as(record)?).document.unwrap_or_default())
+                json::write("TravelDocument", &paper_to(&records.decrypt_as(record)?).document.unwrap_or_default())
             }
             ItemKind::Crossing => self.crossing_data(record).await,
             ItemKind::Manifest => {
@@ -52,7 +52,7 @@ impl FeedService {
                 json::write("Manifest", &manifest)
             }
             kind @ (ItemKind::Secondary | ItemKind::Moir | ItemKind::Cmir | ItemKind::I94) => {
-                let (mut header, mut case) = (record.header.clone(), records.open_as::<Case>(record)?);
+                let (mut header, mut case) = (record.header.clone(), records.decrypt_as::<Case>(record)?);
                 if kind == ItemKind::Moir {
                     // Recording the delivery must not change the item.
                     case.log.retain(|entry| entry.step != StepKind::SarSent);
@@ -68,7 +68,7 @@ impl FeedService {
     }
 
     pub(super) async fn crossing_data(&self, record: &StoredRecord) -> Result<Value, ApiError> {
-        let mut crossing: Crossing = self.records.open_as(record)?;
+        let mut crossing: Crossing = self.records.decrypt_as(record)?;
         let is_withheld = match &crossing.document {
             Some(document) => self.is_never_shared(document).await?,
             None => false,

@@ -9,7 +9,7 @@ use model::records::link::Link;
 use model::records::record::{RecordKind, StoredRecord};
 use model::records::subject::Discrepancy;
 use node_core::gate::Admitted;
-use node_core::records::{RecordType, unopened};
+use node_core::records::{RecordType, crypto_error};
 use node_core::runtime::error::ApiError;
 use node_core::runtime::topology::NO_PORT;
 use node_core::services::cases::visibility::SeenCase;
@@ -45,7 +45,7 @@ impl FeedService {
             RecordKind::Flight => Some("flight-summary"),
             _ if !rights.cover(&record.header) => Some("restricted"),
             RecordKind::Link => {
-                for end in self.records.open_as::<Link>(record)?.ends() {
+                for end in self.records.decrypt_as::<Link>(record)?.ends() {
                     if !self.store.any(end, 0).await?.is_some_and(|end| rights.cover(&end.header)) {
                         return Ok(Some("restricted"));
                     }
@@ -81,39 +81,39 @@ impl FeedService {
         use RecordKind as K;
         let (records, header, mut attached_to) = (&self.records, &record.header, None);
         let data = match header.kind {
-            K::Lookout => write("Lookout", &lookout_shown(&records.open(record)?)),
-            K::Subject => json::write("Subject", &subject_shown(&records.open_as(record)?)),
-            K::TravelDocument => document_data(paper_to(&records.open_as(record)?)),
+            K::Lookout => write("Lookout", &lookout_shown(&records.decrypt_lookout(record)?)),
+            K::Subject => json::write("Subject", &subject_shown(&records.decrypt_as(record)?)),
+            K::TravelDocument => document_data(paper_to(&records.decrypt_as(record)?)),
             K::Crossing => self.crossing_data(record).await,
-            K::Link => json::write("LinkRecord", &link_to(header, &records.open_as(record)?)),
+            K::Link => json::write("LinkRecord", &link_to(header, &records.decrypt_as(record)?)),
             K::Manifest => json::write(
                 "Manifest",
                 &self.manifest_service.manifest_of_record(record).await?.ok_or(ApiError::NoRecord)?.0,
             ),
             K::Note => {
-                let note: Discrepancy = records.open_as(record)?;
+                let note: Discrepancy = records.decrypt_as(record)?;
                 attached_to = Some(note.record);
                 json::write("DiscrepancyNote", &note.message(header))
             }
             K::Biometric => {
-                let biometric: Biometric = records.open_as(record)?;
+                let biometric: Biometric = records.decrypt_as(record)?;
                 attached_to = Some(biometric.crossing);
                 json::write("BiometricReference", &biometric.message(header))
             }
             K::Image => {
-                let image: Image = records.open_as(record)?;
+                let image: Image = records.decrypt_as(record)?;
                 attached_to = Some(image.record);
                 let stored = self.store.image(header.dataset, header.id).await?;
                 let stored = stored.ok_or_else(|| ApiError::Internal(format!("image {} has no bytes", header.id)))?;
                 let content = records.keys().open(Scope::Image(header.dataset, header.id), &stored.sealed);
-                let content = content.map_err(|error| unopened(&format!("image {}", header.id), &error))?;
+                let content = content.map_err(|error| crypto_error(&format!("image {}", header.id), &error))?;
                 json::write(
                     "GetImageResponse",
                     &v1::GetImageResponse { image: Some(image.message(header)), content, audit: None },
                 )
             }
             K::Secondary | K::Moir | K::Cmir | K::Seizure | K::Warning | K::I94 | K::Check => {
-                let seen = SeenCase::for_export(header.clone(), records.open_as(record)?, false);
+                let seen = SeenCase::for_export(header.clone(), records.decrypt_as(record)?, false);
                 // Read as a caller without a port. Otherwise a system could name a port and get the details that only
                 // officers there see of an open inspection.
                 let mut reader = admitted.clone();

@@ -79,7 +79,7 @@ impl<'a> Items<'a> {
             ItemKind::Lookout => header.life.presence(base.at).on_primary.then_some(base),
             ItemKind::Subject | ItemKind::TravelDocument | ItemKind::Crossing => Some(base),
             kind @ (ItemKind::Secondary | ItemKind::Moir | ItemKind::Cmir | ItemKind::I94) => {
-                let case: Case = self.service.records.open_as(record)?;
+                let case: Case = self.service.records.decrypt_as(record)?;
                 match (kind, case.state) {
                     (ItemKind::Secondary, CaseState::Closed) => Some(base.after_step(&case, StepKind::SignOff)),
                     (ItemKind::Moir, CaseState::Nominated | CaseState::Sent) => {

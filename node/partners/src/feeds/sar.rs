@@ -42,7 +42,7 @@ impl FeedService {
         let items = Items::new(self, &link, 0)?;
         let is_sar = items.revision(&items.scope, record.as_ref()).await?.is_some_and(|it| it.class.0 == DataType::Sar);
         let record = record.filter(|_| is_sar).ok_or(ApiError::NoRecord)?;
-        let (case, header) = (self.records.open_as::<Case>(&record)?, record.header);
+        let (case, header) = (self.records.decrypt_as::<Case>(&record)?, record.header);
         let (version, call_id) = (header.version, self.gate.request_id());
         let receipt = format!("{}: {}", request.interface, request.receipt);
         let delivered = format!("Also delivered through {receipt}");

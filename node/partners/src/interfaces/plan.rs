@@ -106,14 +106,14 @@ impl InterfaceService {
         let draft = match body {
             Body::Lookout(lookout) => {
                 if let Some(active) = active {
-                    harms = !weakening::split(&records.open(active)?, lookout).weakened.is_empty();
+                    harms = !weakening::split(&records.decrypt_lookout(active)?, lookout).weakened.is_empty();
                 }
                 records.draft(id, lookout, owner, link.declaration.level, Vec::new(), None)?
             }
             Body::Document { document, has_status } => {
                 let mut document = (**document).clone();
                 if let Some(active) = active {
-                    let before = records.open_as(active)?;
+                    let before = records.decrypt_as(active)?;
                     if !has_status {
                         document.keep_report_of(&before).map_err(|error| error.within("data"))?;
                     }
@@ -142,7 +142,7 @@ impl InterfaceService {
         let removed = matches!(item.kind, ItemKind::Lookout | ItemKind::TravelDocument);
         let mut draft = None;
         if active.header.kind.is_case() {
-            let void = Case { state: CaseState::Void, ..self.records.open_as::<Case>(active)? };
+            let void = Case { state: CaseState::Void, ..self.records.decrypt_as::<Case>(active)? };
             draft = Some(self.records.encrypt(Heading::after(active.header.clone()), &void)?);
         }
         Ok((draft, removed))

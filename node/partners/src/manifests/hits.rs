@@ -261,7 +261,7 @@ impl ManifestService {
             "the entry has changed since that version; read it again",
         ));
         let seen = self.store.version(header.dataset, header.id, version).await?.ok_or_else(|| stale.clone())?;
-        let seen = self.records.open_as::<Passenger>(&seen)?.vetting;
+        let seen = self.records.decrypt_as::<Passenger>(&seen)?.vetting;
         let decision = Decision {
             may_board: result == Boarding::Board,
             reason: ssn::guarded_text(requested.reason.trim()),

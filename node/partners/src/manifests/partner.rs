@@ -56,7 +56,7 @@ impl ManifestService {
     ) -> Result<Option<(v1::Manifest, u64)>> {
         let is_withheld = record.header.kind != RecordKind::Manifest
             || is_carrier(&link.declaration)
-            || self.records.open_as::<Passenger>(record)?.interface == link.declaration.name;
+            || self.records.decrypt_as::<Passenger>(record)?.interface == link.declaration.name;
         if is_withheld { Ok(None) } else { self.manifest_of_record(record).await }
     }
 
@@ -65,7 +65,7 @@ impl ManifestService {
         if record.header.kind != RecordKind::Manifest {
             return Ok(None);
         }
-        let entry: Passenger = self.records.open_as(record)?;
+        let entry: Passenger = self.records.decrypt_as(record)?;
         let mut traveller = self.manifests.shown_traveller(&entry).await?;
         // Give every traveller a reference, so that the receiver can tell travellers with the same name apart.
         if traveller.reference.is_empty() {

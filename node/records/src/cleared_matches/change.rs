@@ -43,12 +43,12 @@ impl ClearedMatchService {
         text("note", &request.note, NOTE_CHARS_MAX, false)?;
         let found = self.read_match(admitted, request.row.unwrap_or_default())?;
         let newest = self.reader.get_visible(admitted, found.lookout).await?;
-        let lookout = self.records.open(newest.get())?;
+        let lookout = self.records.decrypt_lookout(newest.get())?;
         let listed = self.listed_digest(&lookout);
         if newest.get().header.version != found.version {
             let seen = self.store.version(DATASET, found.lookout, found.version).await?;
             let seen = require_visible(&admitted.visibility, seen)?;
-            if self.listed_digest(&self.records.open(seen.get())?) != listed {
+            if self.listed_digest(&self.records.decrypt_lookout(seen.get())?) != listed {
                 let reason = "has changed since the row was screened; screen it again";
                 return Err(Invalid::new("lookout", reason.into()).into());
             }

@@ -46,7 +46,7 @@ impl ClearedMatchService {
         for found in &matches {
             let mut review = message::MatchReview::default();
             if let Some(record) = self.current_lookout(admitted, found)? {
-                let lookout = self.records.open(record.get())?;
+                let lookout = self.records.decrypt_lookout(record.get())?;
                 if reader.as_ref().is_some_and(|reader| self.may_open(reader, record.get())) {
                     review.listed = listed_fields(&lookout).into_iter().map(field_message).collect();
                 }

@@ -167,8 +167,8 @@ impl InquiryService {
         let prepared = self.prepared(screening_query, &query);
         let similarity = |record: &StoredRecord| {
             let person = match record.header.kind {
-                RecordKind::Subject => self.records.open_as::<SubjectRecord>(record)?.likeness(),
-                _ => self.records.open_as::<TravelDocument>(record)?.likeness(),
+                RecordKind::Subject => self.records.decrypt_as::<SubjectRecord>(record)?.likeness(),
+                _ => self.records.decrypt_as::<TravelDocument>(record)?.likeness(),
             };
             Ok::<_, ApiError>(Similarity::of(&query, prepared.as_ref(), &person, &self.tables))
         };
@@ -234,7 +234,7 @@ impl InquiryService {
         prepared: &PreparedQuery,
         findings: &mut Findings,
     ) -> Result<Vec<RecordId>, ApiError> {
-        let (ring, blocking_keys) = (self.records.keys().ring(), self.records.clues(&query.likeness()));
+        let (ring, blocking_keys) = (self.records.keys().ring(), self.records.blocking_key_tokens(&query.likeness()));
         let enough = blocking_keys.len().clamp(1, SHARED_KEYS_MIN);
         let numbers = prepared.number_keys().iter().map(|key| (ring.token(key), enough));
         let tokens: Vec<_> = numbers.chain(blocking_keys.into_iter().map(|token| (token, 1))).collect();

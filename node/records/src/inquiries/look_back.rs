@@ -92,7 +92,7 @@ impl InquiryService {
         };
         let record = self.reader.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?.into_inner();
         let quoted = Some(record.header.id);
-        let lookout = self.records.open(&record)?;
+        let lookout = self.records.decrypt_lookout(&record)?;
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_truncated) = self
             .run_in_background(admitted, move |service, admitted| async move {
@@ -120,7 +120,7 @@ impl InquiryService {
         record: &StoredRecord,
         period: &Period,
     ) -> Result<(Vec<(RequestId, Row)>, bool), ApiError> {
-        let lookout = self.records.open(record)?;
+        let lookout = self.records.decrypt_lookout(record)?;
         let crossings = self.history.crossings_like(reader, &lookout, period.from).await?;
         let queries = self.history.queries_like(reader, &lookout, period).await?;
         let is_truncated = crossings.is_cut || queries.is_cut;

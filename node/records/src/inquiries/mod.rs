@@ -235,7 +235,7 @@ rpcs! { inquiries_server::Inquiries for InquiryService, |service, admitted, call
 
 impl InquiryService {
     fn page_of(&self, size: u32, token: &str) -> Result<Page, ApiError> {
-        let after = self.records.place_of(token).filter(|key| key.len() == SORT_KEY_BYTES);
+        let after = self.records.decrypt_page_token(token).filter(|key| key.len() == SORT_KEY_BYTES);
         if after.is_none() && !token.is_empty() {
             return Err(Invalid::new("page_token", "is not a token from this list".into()).into());
         }
@@ -281,7 +281,7 @@ impl InquiryService {
         rows.sort_by_cached_key(|row| Reverse(row.place()));
         let has_more = rows.len() > page.size;
         rows.truncate(page.size);
-        let next = rows.last().filter(|_| has_more).map(|last| self.records.place_token(&last.place()));
+        let next = rows.last().filter(|_| has_more).map(|last| self.records.encrypt_page_token(&last.place()));
         let (queries, records): (Vec<&Row>, Vec<&Row>) = rows.iter().partition(|row| row.kind == Kind::Query);
         let result =
             |row: &Row| ResultRef { score: row.similarity.score.parts(), ..audit_reference(row.id, row.version) };

@@ -191,10 +191,10 @@ impl InquiryService {
         }
         let Ok(seen) = viewer.visibility.admit(Hidden::new(record)) else { return Ok(None) };
         let (name, addresses) = if header.kind == RecordKind::Lookout {
-            let lookout: Lookout = self.records.open_as(seen.get())?;
+            let lookout: Lookout = self.records.decrypt_as(seen.get())?;
             (lookout.display_name().to_string(), lookout_addresses(&lookout))
         } else {
-            let subject: SubjectRecord = self.records.open_as(seen.get())?;
+            let subject: SubjectRecord = self.records.decrypt_as(seen.get())?;
             (subject.display_name().to_string(), subject_addresses(&subject))
         };
         let scored =
@@ -223,7 +223,7 @@ impl InquiryService {
         }
         let (name, texts, time_and_port) = if header.kind == RecordKind::Subject {
             let Ok(seen) = viewer.visibility.admit(Hidden::new(record)) else { return Ok(None) };
-            let subject: SubjectRecord = self.records.open_as(seen.get())?;
+            let subject: SubjectRecord = self.records.decrypt_as(seen.get())?;
             (subject.display_name().to_string(), subject_texts(&subject), None)
         } else {
             let SeenCase { case, result_only, .. } = match self.case_reader.see_case(viewer, rights, Some(record)) {

@@ -134,7 +134,7 @@ impl LinkService {
         let (request_id, id) = (request_id(&request.request_id)?, request.id.parse::<RecordId>()?);
         let record = self.shards.fresh(admitted, id).await?.get(DATASET, id).await?;
         let record = require_visible_as(&admitted.visibility, RecordKind::Link, record)?;
-        for end in self.records.open_as::<Link>(record.get())?.ends() {
+        for end in self.records.decrypt_as::<Link>(record.get())?.ends() {
             linkable(admitted, self.shards.fresh(admitted, end).await?.any(end, 0).await?)?;
         }
         self.gate.may(admitted, Act::Remove, Object::of(&record.get().header))?;
@@ -215,7 +215,7 @@ impl LinkService {
         let in_force = |stored: &StoredRecord| stored.header.state == RecordState::Active;
         let stored = self.store.any(link, 0).await?.filter(in_force);
         let Ok(stored) = require_visible_as(&admitted.visibility, RecordKind::Link, stored) else { return Ok(None) };
-        let content = self.records.open_as::<Link>(stored.get())?;
+        let content = self.records.decrypt_as::<Link>(stored.get())?;
         // Do not follow a separation (a link that says that two records are about different people): it would connect
         // one person with the other's associates.
         let Some(to) = content.other(record).filter(|_| content.separation().is_none()) else { return Ok(None) };

@@ -86,12 +86,17 @@ impl LookoutService {
             Some(version) => self.store.version(DATASET, edit.id, version).await?,
             None => None,
         };
-        let (before, proposal) = (records.open(approved.as_ref().unwrap_or(stored))?, records.open_proposal(&edit)?);
+        let (before, proposal) =
+            (records.decrypt_lookout(approved.as_ref().unwrap_or(stored))?, records.open_proposal(&edit)?);
         Ok(Some(message::LookoutEdit {
             record: Some(records.message(record)?),
             before: Some(lookout_shown(&before)),
             after: Some(lookout_shown(&proposal.lookout)),
-            weakened: split(&records.open(stored)?, &proposal.lookout).weakened.into_iter().map(String::from).collect(),
+            weakened: split(&records.decrypt_lookout(stored)?, &proposal.lookout)
+                .weakened
+                .into_iter()
+                .map(String::from)
+                .collect(),
             off_primary: edit.proposal.off_primary,
             off_primary_reason: proposal.off_primary.filter(|_| edit.proposal.off_primary).unwrap_or_default(),
             editors: edit.editors.iter().map(ToString::to_string).collect(),
@@ -147,7 +152,7 @@ impl LookoutService {
             shown.push((id, record.get().header.version));
             edits.push(edit);
         }
-        let next_page_token = next.map(|id| self.records.place_token(&id.0)).transpose()?.unwrap_or_default();
+        let next_page_token = next.map(|id| self.records.encrypt_page_token(&id.0)).transpose()?.unwrap_or_default();
         let body = message::ListLookoutEditsResponse { edits, next_page_token, audit: None };
         self.release_edits(admitted, LIST, shown, body).await
     }

@@ -143,7 +143,7 @@ impl LookoutService {
         // The record's identity and access labels do not change.
         let (seen, changed) =
             self.writer.changing(admitted, RecordKind::Lookout, record, request.expected_version).await?;
-        let before = changed.map(|changed| self.records.open(&changed)).transpose()?;
+        let before = changed.map(|changed| self.records.decrypt_lookout(&changed)).transpose()?;
         if let Some(before) = &before {
             unmask_lookout(&mut lookout, before);
         }

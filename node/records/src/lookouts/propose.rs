@@ -63,7 +63,7 @@ impl LookoutService {
         }
         Ok(match header.stage() {
             Some(Stage::Approved) if self.holds_edits(header.id)? => {
-                Protection::Holds(Box::new(Proposal::new(records.open(record)?, None)))
+                Protection::Holds(Box::new(Proposal::new(records.decrypt_lookout(record)?, None)))
             }
             Some(Stage::Approved) => Protection::Refuses,
             Some(Stage::Provisional) if self.was_approved(header).await? => Protection::Refuses,
@@ -98,7 +98,7 @@ impl LookoutService {
         if matches!(protection, Protection::None) {
             return plain(draft, event);
         }
-        let in_force = records.open(seen)?;
+        let in_force = records.decrypt_lookout(seen)?;
         let parts = split(&in_force, lookout);
         let mut proposal = match protection {
             Protection::Holds(proposal) => proposal,

@@ -78,7 +78,7 @@ impl PersonService {
             after = Some(id);
             let stored = self.store.get(DATASET, id).await?.filter(|it| it.header.state == RecordState::Active);
             let Ok(stored) = require_visible_as(&reader.visibility, RecordKind::Link, stored) else { continue };
-            let link: Link = self.records.open_as(stored.get())?;
+            let link: Link = self.records.decrypt_as(stored.get())?;
             corrections.extend(Correction::of(stored.into_inner().header, &link));
         }
         Ok(corrections)

@@ -110,9 +110,9 @@ impl Pool<'_> {
             tokens.extend(match key {
                 Key::Document(number) => service.records.numbers(&Vec::from_iter(key_of(number).ok())),
                 // Look up by birth date alone: far fewer records share it than share the sound of a name.
-                Key::Person(_, born) => {
-                    service.records.clues(&Query { birth_date: Some(*born), ..Query::default() }.likeness())
-                }
+                Key::Person(_, born) => service
+                    .records
+                    .blocking_key_tokens(&Query { birth_date: Some(*born), ..Query::default() }.likeness()),
             });
         }
         let tokens = Vec::from_iter(tokens.into_iter().map(|token| (token, 1)));

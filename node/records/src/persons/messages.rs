@@ -104,7 +104,7 @@ impl Pool<'_> {
             let mut attached = self.service.store.attached(mention.record, token).await?;
             attached.retain(|it| it.header.kind == RecordKind::Image && it.header.state == RecordState::Active);
             let records = &self.service.records;
-            attached.retain(|it| records.open_as::<Image>(it).is_ok_and(|image| image.caption != CHIP_PHOTOGRAPH));
+            attached.retain(|it| records.decrypt_as::<Image>(it).is_ok_and(|image| image.caption != CHIP_PHOTOGRAPH));
             if let Some(image) = attached.last() {
                 let (record, kind) = (mention.record.to_string(), mention.kind.to_string());
                 return Ok(Some(message::PersonPhotograph { record, kind, image: image.header.id.to_string() }));

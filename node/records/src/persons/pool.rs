@@ -214,7 +214,7 @@ impl<'a> Pool<'a> {
             overrides.retain(|it| it.header.in_force(reader.at));
             for stored in overrides {
                 self.pause().await?;
-                let cleared = self.service.records.open_override(&stored)?;
+                let cleared = self.service.records.decrypt_override(&stored)?;
                 for (&from, other) in &self.records {
                     if matches!(&other.people[..], [person] if clears(&cleared, lookout, person, reader)) {
                         statements.push(Statement { claim: Claim::FalseMatch, from, to });

@@ -124,7 +124,8 @@ impl Pool<'_> {
 impl PersonService {
     /// The position that a page token continues after.
     fn after(&self, token: &str) -> Result<Option<Vec<u8>>> {
-        let position = self.records.place_of(token).and_then(|it| it.strip_prefix(TOKEN_TAG).map(<[u8]>::to_vec));
+        let position =
+            self.records.decrypt_page_token(token).and_then(|it| it.strip_prefix(TOKEN_TAG).map(<[u8]>::to_vec));
         if position.is_none() && !token.is_empty() {
             return Err(Invalid::new("page_token", "is not a token from this list".into()).into());
         }
@@ -159,7 +160,8 @@ impl PersonService {
         let has_more = page.len() > size;
         page.truncate(size);
         let next = page.last().filter(|_| has_more).map(|last| [TOKEN_TAG, &sort_key_of(last)[..]].concat());
-        let next_page_token = next.map(|position| self.records.place_token(&position)).transpose()?.unwrap_or_default();
+        let next_page_token =
+            next.map(|position| self.records.encrypt_page_token(&position)).transpose()?.unwrap_or_default();
 
         // A search by plate or number finds a traveller's crossings, and must still show the lookout's warning.
         let on_page = Vec::from_iter(page.iter().filter_map(|entry| entry.first()?.1));

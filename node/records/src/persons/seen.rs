@@ -167,17 +167,17 @@ impl PersonService {
             |it: &Lookout| Vec::from_iter((it.subject == SubjectKind::Person).then(|| Identity::of_lookout(it)));
         Ok(Some(match record.header.kind {
             RecordKind::Lookout => {
-                let lookout = self.records.open(record)?;
+                let lookout = self.records.decrypt_lookout(record)?;
                 let people = if_person(&lookout);
                 (Body::Lookout(Box::new(lookout)), people)
             }
             RecordKind::Subject => {
-                let subject: SubjectRecord = self.records.open_as(record)?;
+                let subject: SubjectRecord = self.records.decrypt_as(record)?;
                 let people = if_person(&subject.likeness());
                 (Body::Subject(Box::new(subject)), people)
             }
             RecordKind::TravelDocument => {
-                let document: TravelDocument = self.records.open_as(record)?;
+                let document: TravelDocument = self.records.decrypt_as(record)?;
                 let people = vec![Identity::of_document(&document)];
                 (Body::Document(Box::new(document)), people)
             }

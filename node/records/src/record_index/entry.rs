@@ -39,23 +39,23 @@ pub fn of(record: &StoredRecord, records: &Records, tables: &Tables) -> Result<O
     let content = match header.kind {
         _ if header.state != RecordState::Active => return Ok(None),
         RecordKind::Lookout => {
-            Content { addresses: lookout_addresses(&records.open_as::<Lookout>(record)?), ..Content::default() }
+            Content { addresses: lookout_addresses(&records.decrypt_as::<Lookout>(record)?), ..Content::default() }
         }
         RecordKind::Subject => {
-            let subject: SubjectRecord = records.open_as(record)?;
+            let subject: SubjectRecord = records.decrypt_as(record)?;
             Content {
                 texts: subject_texts(&subject),
                 addresses: subject_addresses(&subject),
                 ..Content::of(subject.likeness())
             }
         }
-        RecordKind::TravelDocument => Content::of(records.open_as::<TravelDocument>(record)?.likeness()),
+        RecordKind::TravelDocument => Content::of(records.decrypt_as::<TravelDocument>(record)?.likeness()),
         RecordKind::Crossing => {
-            let Crossing { name, birth_date, .. } = records.open_as(record)?;
+            let Crossing { name, birth_date, .. } = records.decrypt_as(record)?;
             Content { names: Vec::from_iter(name), birth_dates: Vec::from_iter(birth_date), ..Content::default() }
         }
-        RecordKind::Manifest => Content::of_people(records.open_as::<Passenger>(record)?.traveller().people()),
-        kind if kind.is_case() => match records.open_as::<Case>(record)? {
+        RecordKind::Manifest => Content::of_people(records.decrypt_as::<Passenger>(record)?.traveller().people()),
+        kind if kind.is_case() => match records.decrypt_as::<Case>(record)? {
             Case { state: CaseState::Void, .. } => return Ok(None),
             case => Content { texts: case_texts(&case), ..Content::of_people(case.people) },
         },

@@ -164,8 +164,8 @@ impl SourceRuns {
 
     pub(super) fn body(&self, record: &StoredRecord) -> Result<Body, ApiError> {
         Ok(match record.header.kind {
-            RecordKind::Lookout => Body::Lookout(Box::new(self.records.open(record)?)),
-            _ => Body::Document(Box::new(self.records.open_as(record)?)),
+            RecordKind::Lookout => Body::Lookout(Box::new(self.records.decrypt_lookout(record)?)),
+            _ => Body::Document(Box::new(self.records.decrypt_as(record)?)),
         })
     }
 
@@ -342,7 +342,7 @@ impl SourceRuns {
         if let Some(stored) = stored {
             paper.check_replaces(&stored.header)?;
             if lacks_status && stored.header.state == RecordState::Active {
-                tally.reports_kept += u64::from(paper.document.keep_report_of(&self.records.open_as(stored)?)?);
+                tally.reports_kept += u64::from(paper.document.keep_report_of(&self.records.decrypt_as(stored)?)?);
             }
         }
         Ok(Body::Document(Box::new(paper)))

@@ -198,7 +198,7 @@ impl SubjectService {
         let mut messages = Vec::new();
         for note in self.store.attached(record.id, token).await? {
             let Ok(note) = admitted.visibility.admit(Hidden::new(note)) else { continue };
-            let content: Discrepancy = self.records.open_as(note.get())?;
+            let content: Discrepancy = self.records.decrypt_as(note.get())?;
             if content.is_told_to(&admitted.caller.agency, &record.owner) {
                 messages.push(content.message(&note.get().header));
             }

@@ -138,10 +138,10 @@ impl SubscriptionService {
             return Ok(());
         }
         if header.kind != RecordKind::Lookout {
-            hit.withdrawn = self.records.open_as::<TravelDocument>(record)?.status == DocumentStatus::Valid;
+            hit.withdrawn = self.records.decrypt_as::<TravelDocument>(record)?.status == DocumentStatus::Valid;
             return Ok(());
         }
-        let (lookout, source) = (self.records.open(record)?, header.source.as_ref());
+        let (lookout, source) = (self.records.decrypt_lookout(record)?, header.source.as_ref());
         let input = QueryInput::read(&hit.query.clone().unwrap_or_default(), admitted.at, tables)?;
         let query = input.screening_query(
             admitted.at,

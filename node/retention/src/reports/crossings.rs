@@ -98,7 +98,7 @@ impl Run {
 
     fn decrypt_if_wanted(&self, record: StoredRecord) -> Result<Option<(RecordHeader, Crossing)>, ApiError> {
         let Some(record) = self.visible(record) else { return Ok(None) };
-        let crossing: Crossing = self.service.records.open_as(&record)?;
+        let crossing: Crossing = self.service.records.decrypt_as(&record)?;
         Ok(self.sheet.wants(&crossing).then_some((record.header, crossing)))
     }
 }

@@ -62,7 +62,7 @@ impl Run {
                 break;
             }
             decrypted += 1;
-            let crossing: Crossing = service.records.open_as(&record)?;
+            let crossing: Crossing = service.records.decrypt_as(&record)?;
             if self.sheet.wants(&crossing) {
                 let day = Day::of(row.at);
                 self.add(row.at, &crossing.lane, |sheet| sheet.add_crossings(&record.header, &crossing, day, 1));

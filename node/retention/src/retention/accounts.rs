@@ -44,11 +44,11 @@ impl RetentionService {
 
     /// The account at which a page token continues, if it is past the records.
     pub(super) fn account_cursor(&self, token: &str) -> Option<UserId> {
-        UserId::new(String::from_utf8(self.records.place_of(token)?).ok()?.strip_prefix(PREFIX)?).ok()
+        UserId::new(String::from_utf8(self.records.decrypt_page_token(token)?).ok()?.strip_prefix(PREFIX)?).ok()
     }
 
     fn account_token(&self, next: Option<UserId>) -> Result<String> {
-        next.map_or(Ok(String::new()), |user| self.records.place_token(id_of(&user).as_bytes()))
+        next.map_or(Ok(String::new()), |user| self.records.encrypt_page_token(id_of(&user).as_bytes()))
     }
 
     /// Fills the rest of a preview's page.

@@ -176,14 +176,14 @@ impl RetentionService {
 
     fn survey_cursor(&self, token: &str) -> Result<Cursor> {
         let read = |bytes: Vec<u8>| <(Dataset, RecordId)>::read(&mut bytes.as_slice());
-        let cursor = if token.is_empty() { Some(START) } else { self.records.place_of(token).and_then(read) };
+        let cursor = if token.is_empty() { Some(START) } else { self.records.decrypt_page_token(token).and_then(read) };
         Ok(cursor.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
     }
 
     fn survey_token(&self, next: Option<Cursor>) -> Result<String> {
         let (Some(next), mut bytes) = (next, Vec::new()) else { return Ok(String::new()) };
         next.write(&mut bytes);
-        self.records.place_token(&bytes)
+        self.records.encrypt_page_token(&bytes)
     }
 
     async fn release_retention<T: Answer>(

@@ -128,7 +128,7 @@ impl RetentionService {
         });
         let (mut body, results, next) = page.await?;
         body.next_page_token = match next {
-            Some(Position::Index(Some(after))) => self.records.place_token(&EXPIRY.key(&after))?,
+            Some(Position::Index(Some(after))) => self.records.encrypt_page_token(&EXPIRY.key(&after))?,
             Some(Position::Scan(after)) => self.survey_token(Some(after))?,
             Some(Position::Index(None)) | None => String::new(),
         };
@@ -140,7 +140,7 @@ impl RetentionService {
         if token.is_empty() {
             return Ok(None);
         }
-        let key = self.records.place_of(token).filter(|key| key.starts_with(EXPIRY.tag));
+        let key = self.records.decrypt_page_token(token).filter(|key| key.starts_with(EXPIRY.tag));
         Ok(Some(match key.and_then(|key| EXPIRY.parse(&key)) {
             Some(after) => Position::Index(Some(after)),
             None => Position::Scan(self.survey_cursor(token)?),

@@ -25,15 +25,15 @@ impl ArchiveMetrics {
                 "Size of the audit archive; reported by replicas.", &["group"])?,
             failures: registry.counter("portcullis_audit_archive_failures_total", "Archive steps that failed.")?,
             places: registry.gauge("portcullis_audit_archive_places",
-                "Places of the audit archive on this node; archiving needs 2.")?,
+                "Archive locations that are configured on this node; archiving needs 2.")?,
             checked: registry.counter("portcullis_audit_archive_checked_total",
                 "Archived segments read by the scheduled check.")?,
             repairs: registry.counter("portcullis_audit_archive_repairs_total",
-                "Archive objects copied from the other place.")?,
+                "Archive objects copied from the other archive location.")?,
             bad: registry.gauge("portcullis_audit_archive_bad_segments",
-                "Archived segments that a place still lacks after the check; reported by leaders.")?,
+                "Archived segments that an archive location still lacks after the check; reported by leaders.")?,
             lost: registry.gauge("portcullis_audit_archive_lost_segments",
-                "Archived segments that no place has intact; reported by leaders.")?,
+                "Archived segments that no archive location has intact; reported by leaders.")?,
         })
     }
 }

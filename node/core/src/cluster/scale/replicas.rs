@@ -122,7 +122,7 @@ impl Starter {
         tasks.spawn(replica.clone().keep_trusted(stopping.clone()).boxed());
         tasks.spawn(replica.clone().keep_merged(stopping.clone()).boxed());
         tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
-        tasks.spawn(crate::audit::spread::keep(groups.clone(), group.clone(), stopping.clone()).boxed());
+        tasks.spawn(crate::audit::spread::run(groups.clone(), group.clone(), stopping.clone()).boxed());
         tasks.spawn(sweeper.clone().keep(groups.clone(), group.clone(), stopping.clone()).boxed());
         let seeding = super::split::seed(groups.clone(), group.clone(), indexing.work);
         tasks.spawn(stopping.clone().run_until_cancelled_owned(seeding).map(drop).boxed());

@@ -34,7 +34,7 @@ use tokio::time::Instant;
 use self::batch::Step;
 pub use self::batch::{BATCH_BYTES_MAX, Batch, Expect};
 use super::sharded::patience;
-use super::{DATASET, unopened};
+use super::{DATASET, crypto_error};
 use crate::keys::Keys;
 use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
@@ -219,7 +219,7 @@ impl Entries {
             let action = match step {
                 Step::Put(value, expires) => {
                     let sealed = self.keys.seal_record(DATASET, Body::Entry(collection.entry(&key)).scope(), &value);
-                    Action::Put((sealed.map_err(|error| unopened("an entry", &error))?, expires))
+                    Action::Put((sealed.map_err(|error| crypto_error("an entry", &error))?, expires))
                 }
                 Step::Delete => Action::Delete(()),
                 Step::Check => Action::Check(()),
@@ -265,7 +265,8 @@ impl Entries {
 
     fn open(&self, StoredEntry { id, version, updated, expires, sealed }: StoredEntry) -> Result<Entry, ApiError> {
         let key = id.key.clone();
-        let value = self.keys.open(Body::Entry(id).scope(), &sealed).map_err(|error| unopened("an entry", &error))?;
+        let value =
+            self.keys.open(Body::Entry(id).scope(), &sealed).map_err(|error| crypto_error("an entry", &error))?;
         Ok(Entry { key, version, updated, expires, value })
     }
 }

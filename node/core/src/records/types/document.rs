@@ -14,7 +14,7 @@ use proto::v1;
 use crate::records::{RecordType, Records};
 
 impl Records {
-    /// The token of a full date of birth, as it appears among the blocking keys of [`Self::clues`].
+    /// The token of a full date of birth, as it appears among the blocking keys of [`Self::blocking_key_tokens`].
     pub(crate) fn birth_token(&self, date: PartialDate) -> Token {
         self.keys().ring().clue(&date.to_string())
     }
@@ -45,7 +45,8 @@ impl RecordType for TravelDocument {
 
     fn tokens(&self, records: &Records) -> Vec<Token> {
         // An enhanced document is found only by its number (R19).
-        let blocking_keys = if self.kind.is_enhanced() { Vec::new() } else { records.clues(&self.likeness()) };
+        let blocking_keys =
+            if self.kind.is_enhanced() { Vec::new() } else { records.blocking_key_tokens(&self.likeness()) };
         let is_visa = self.kind == TravelDocumentKind::Visa;
         let marker = Vec::from_iter(records.marker_of(self).filter(|_| is_visa));
         [records.numbers(&self.number_keys()), blocking_keys, marker].concat()

@@ -74,8 +74,8 @@ impl Records {
             RecordKind::Note => self.name_in::<Discrepancy>(record),
             RecordKind::TravelDocument | RecordKind::EnhancedDocument => self.name_in::<TravelDocument>(record),
             RecordKind::Image => self.name_in::<Image>(record),
-            RecordKind::Lookout => Ok(self.open(record)?.display_name().to_owned()),
-            RecordKind::Crossing => Ok(self.open_as::<Crossing>(record)?.name.unwrap_or_default()),
+            RecordKind::Lookout => Ok(self.decrypt_lookout(record)?.display_name().to_owned()),
+            RecordKind::Crossing => Ok(self.decrypt_as::<Crossing>(record)?.name.unwrap_or_default()),
             RecordKind::Secondary
             | RecordKind::Moir
             | RecordKind::Cmir
@@ -90,6 +90,6 @@ impl Records {
     }
 
     fn name_in<T: RecordType>(&self, record: &StoredRecord) -> Result<String, ApiError> {
-        Ok(self.open_as::<T>(record)?.name().to_owned())
+        Ok(self.decrypt_as::<T>(record)?.name().to_owned())
     }
 }

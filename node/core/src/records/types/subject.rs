@@ -19,7 +19,7 @@ impl RecordType for SubjectRecord {
     }
 
     fn tokens(&self, records: &Records) -> Vec<Token> {
-        [records.numbers(&self.number_keys()), records.clues(&self.likeness())].concat()
+        [records.numbers(&self.number_keys()), records.blocking_key_tokens(&self.likeness())].concat()
     }
 
     fn message(self, header: &RecordHeader) -> Self::Message {

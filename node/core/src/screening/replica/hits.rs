@@ -266,7 +266,7 @@ impl Judge {
         scorer: &mut Scorer<'_>,
     ) -> Result<(Listed, Scored), ApiError> {
         if let Some(row) = row {
-            let lookout = self.records.open(record)?;
+            let lookout = self.records.decrypt_lookout(record)?;
             if let Some((scored, name)) = row.score(&lookout, scorer) {
                 return Ok((Listed::Indexed(Box::new((lookout, name))), scored));
             }
@@ -290,7 +290,7 @@ impl Judge {
             return Ok(opened.clone());
         }
         drop(cache);
-        let lookout = self.records.open(record)?;
+        let lookout = self.records.decrypt_lookout(record)?;
         let prepared = Arc::new(PreparedRecord::new(&lookout, &self.tables));
         let opened = Arc::new(Opened { version, lookout, prepared });
         cache = self.opened.lock().unwrap_or_else(PoisonError::into_inner);

@@ -229,7 +229,7 @@ impl Replica {
             None => RowChange::delete(id),
             Some(record) => {
                 let Judge { records, tables, .. } = &self.0.judge;
-                let lookout = records.open(record)?;
+                let lookout = records.decrypt_lookout(record)?;
                 RowChange::put(id, &lookout, &Labels::of(&record.header), tables).stamped(stamp(&record.header))
             }
         })

@@ -66,7 +66,7 @@ impl Judge {
         shows_details: bool,
     ) -> Result<Option<Mark>, ApiError> {
         for stored in in_force_overrides {
-            let opened = self.records.open_override(&stored)?;
+            let opened = self.records.decrypt_override(&stored)?;
             let applies = screening.variants(query).all(|query| opened.applies(lookout, &query, screening.at));
             if applies || planted(KnownBug::OverrideOfAnybody) {
                 let OverrideHeader { id, recorded, agency, .. } = stored.header;

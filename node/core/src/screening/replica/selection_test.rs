@@ -26,7 +26,7 @@ impl Groups {
         let mut groups = [(); 3].map(|()| (World::default(), index(), Vec::new()));
         for (n, (content, action, [is_queued, is_off, is_stolen])) in (0..).zip(listed) {
             let plain = stored(&judge, n, &content, &of_level(AccessLevel::One, &[]));
-            let mut lookout = Lookout { action, ..judge.records.open(&plain).expect("opens") };
+            let mut lookout = Lookout { action, ..judge.records.decrypt_lookout(&plain).expect("opens") };
             lookout.documents.iter_mut().for_each(|it| it.state = is_stolen.then_some(DocumentState::Stolen));
             let level = if n % 7 == 0 { AccessLevel::Four } else { AccessLevel::One };
             let draft = judge

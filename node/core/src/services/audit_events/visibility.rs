@@ -509,7 +509,7 @@ impl<'a> Redaction<'a> {
         let record = self.visible(id).await?;
         let mut sees = record.is_some();
         if let Some(link) = record.filter(|it| it.get().header.kind == RecordKind::Link) {
-            let ends = self.service.reader.records.open_as::<Link>(link.get())?.ends();
+            let ends = self.service.reader.records.decrypt_as::<Link>(link.get())?.ends();
             for end in ends {
                 sees = sees && self.visible(end).await?.is_some();
             }

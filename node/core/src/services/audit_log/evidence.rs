@@ -163,20 +163,24 @@ impl<'a> Gatherer<'a> {
     }
 
     fn traveller(&self, crossing: &StoredRecord) -> Result<Person, ApiError> {
-        Ok(Person::of(&self.service.records.open_as::<Crossing>(crossing)?.without_enhanced_document()))
+        Ok(Person::of(&self.service.records.decrypt_as::<Crossing>(crossing)?.without_enhanced_document()))
     }
 
     fn described(&self, record: &StoredRecord, event: &EventHeader) -> Result<Option<Described>, ApiError> {
         let records = &self.service.records;
         let (likeness, addresses) = match record.header.kind {
-            RecordKind::Lookout => (records.open(record)?, Vec::new()),
-            RecordKind::TravelDocument => (records.open_as::<TravelDocument>(record)?.likeness(), Vec::new()),
-            RecordKind::Subject => records.open_as::<SubjectRecord>(record).map(|it| (it.likeness(), it.addresses))?,
+            RecordKind::Lookout => (records.decrypt_lookout(record)?, Vec::new()),
+            RecordKind::TravelDocument => (records.decrypt_as::<TravelDocument>(record)?.likeness(), Vec::new()),
+            RecordKind::Subject => {
+                records.decrypt_as::<SubjectRecord>(record).map(|it| (it.likeness(), it.addresses))?
+            }
             RecordKind::Crossing => return Ok(Some(Described::of_people(&[self.traveller(record)?]))),
             RecordKind::Manifest => {
-                return Ok(Some(Described::of_people(&records.open_as::<Passenger>(record)?.traveller().people())));
+                return Ok(Some(Described::of_people(&records.decrypt_as::<Passenger>(record)?.traveller().people())));
             }
-            kind if kind.is_case() => return Ok(Some(Described::of_people(&records.open_as::<Case>(record)?.people))),
+            kind if kind.is_case() => {
+                return Ok(Some(Described::of_people(&records.decrypt_as::<Case>(record)?.people)));
+            }
             _ => return Ok(None),
         };
         let is_own = [&record.header.created, &record.header.updated].iter().any(|it| it.by.as_str() == event.user);
@@ -193,11 +197,11 @@ mod tests {
     use model::keys::seal::SealError;
 
     use super::*;
-    use crate::records::unopened;
+    use crate::records::crypto_error;
 
     #[test]
     fn damaged_data_is_skipped_but_a_missing_key_is_retried() {
-        let read = |error: SealError| unless_damaged::<()>(Err(unopened("a record", &error)));
+        let read = |error: SealError| unless_damaged::<()>(Err(crypto_error("a record", &error)));
         assert!(matches!(read(SealError::Broken), Ok(None)));
         assert!(read(SealError::UnknownKey(7)).is_err());
         assert!(unless_damaged::<()>(Err(ApiError::Deadline)).is_err());

@@ -97,7 +97,7 @@ impl AuditService {
                 // same traveller.
                 let record = redaction.visible(id).await?;
                 if let Some(crossing) = record.filter(|it| it.get().header.kind == RecordKind::Crossing) {
-                    subjects.push(mentions::subject_of(self.records.open_as::<Crossing>(crossing.get())?.encounter));
+                    subjects.push(mentions::subject_of(self.records.decrypt_as::<Crossing>(crossing.get())?.encounter));
                 }
                 ways.extend(subjects.iter().map(|subject| FoundBy::Token(ring.asked(subject))));
             }

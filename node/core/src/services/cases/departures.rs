@@ -70,7 +70,7 @@ impl CaseWriter {
         for (id, crossing) in crossings {
             let newest = self.shards.fresh(admitted, *id).await?.get(CROSSINGS, *id).await?;
             let Some(newest) = newest.filter(|it| it.header.version > 1) else { continue };
-            let corrected: Crossing = self.records.open_as(&newest)?;
+            let corrected: Crossing = self.records.decrypt_as(&newest)?;
             let corrected = Some(&corrected).filter(|_| newest.header.state == RecordState::Active);
             self.reopen_stays(admitted, newest.header.created.at, crossing, corrected).await?;
         }
@@ -99,7 +99,7 @@ impl CaseWriter {
                     && it.header.source.is_none()
             });
             let Some(record) = record else { continue };
-            let mut case: Case = self.records.open_as(&record)?;
+            let mut case: Case = self.records.decrypt_as(&record)?;
             let (Details::I94(i94), CaseState::Departed) = (&mut case.details, case.state) else { continue };
             let Some((day, source)) = i94.departure.take() else { continue };
             case.state = CaseState::Admitted;

@@ -38,7 +38,7 @@ impl CaseReader {
             else {
                 continue;
             };
-            let case: Case = self.records.open_as(&record)?;
+            let case: Case = self.records.decrypt_as(&record)?;
             let is_granted = matches!(&case.details, Details::Redress(it) if it.request == RedressRequest::Misidentification && it.is_granted());
             if is_granted && case.people.iter().zip(&inspection.case.people).any(|(one, other)| one.is(other)) {
                 return Ok("granted".into());

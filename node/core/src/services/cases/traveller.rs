@@ -35,7 +35,7 @@ impl CaseReader {
             (self.with_crossings(self.walk_cases(admitted, &[], (Some(from), None)), holder), Vec::new());
         while let Some(row) = walk.next_row().await?.filter(|_| walk.taken <= LIST_LOOKED_AT_MAX) {
             if let Some(record) = walk.record(row).await? {
-                crossings.push((row.at, self.records.open_as::<Crossing>(&record)?));
+                crossings.push((row.at, self.records.decrypt_as::<Crossing>(&record)?));
             }
         }
         self.with_departure_among(seen, &crossings).await

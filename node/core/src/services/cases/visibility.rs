@@ -69,7 +69,7 @@ impl CaseReader {
         }
         let result_only = record.header.kind == RecordKind::Secondary
             && !has(&rights.secondary, &[Function::SecondaryInspect, Function::CaseApprove]);
-        let CaseFile { case, annex, .. } = self.records.open_as(&record)?;
+        let CaseFile { case, annex, .. } = self.records.decrypt_as(&record)?;
         Ok(SeenCase { bytes: record.sealed.ciphertext.len(), header: record.header, case, annex, result_only })
     }
 
@@ -129,7 +129,7 @@ impl CaseReader {
             .ok()
             .map(|it| it.into_inner());
         match record.filter(|it| it.header.state == RecordState::Active && it.header.source.is_none()) {
-            Some(record) => Ok(instructions_of(&self.records.open(&record)?)),
+            Some(record) => Ok(instructions_of(&self.records.decrypt_lookout(&record)?)),
             None => Ok(Vec::new()),
         }
     }

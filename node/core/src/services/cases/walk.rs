@@ -65,12 +65,12 @@ impl CaseReader {
     /// The page token of a position; empty for none.
     pub fn timed_token(&self, position: Option<Timed>) -> Result<String, ApiError> {
         let Some(Timed { at, dataset, id }) = position else { return Ok(String::new()) };
-        self.records.place_token(&[&at.0.to_be_bytes()[..], &dataset.number().to_be_bytes(), &id.0].concat())
+        self.records.encrypt_page_token(&[&at.0.to_be_bytes()[..], &dataset.number().to_be_bytes(), &id.0].concat())
     }
 
     /// The position in a page token.
     pub fn timed_place(&self, token: &str) -> Result<Option<Timed>, Invalid> {
-        let position = self.records.place_of(token).and_then(|bytes| {
+        let position = self.records.decrypt_page_token(token).and_then(|bytes| {
             let (at, rest) = bytes.split_first_chunk()?;
             let (dataset, id) = rest.split_first_chunk()?;
             let dataset = Dataset::from_number(u16::from_be_bytes(*dataset))?;

@@ -62,7 +62,7 @@ impl CaseWriter {
             && let Some(stored) =
                 self.shards.fresh(admitted, heading.id).await?.get(heading.dataset, heading.id).await?
         {
-            annex = self.records.open_as::<CaseFile>(&stored)?.annex;
+            annex = self.records.decrypt_as::<CaseFile>(&stored)?.annex;
         }
         self.file_draft(admitted, heading, &CaseFile::new(case.clone(), annex)).await
     }

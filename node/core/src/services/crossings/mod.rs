@@ -46,7 +46,7 @@ impl CrossingReader {
     /// longer shown.
     pub(super) fn was_withdrawn(&self, newest: &StoredRecord) -> bool {
         newest.header.state != RecordState::Active
-            && !self.records.open_as::<Corrected>(newest).is_ok_and(|it| !it.reason.is_empty())
+            && !self.records.decrypt_as::<Corrected>(newest).is_ok_and(|it| !it.reason.is_empty())
     }
 
     /// A crossing as of a given time, for rebuilding an answer.
@@ -178,7 +178,7 @@ impl CrossingReader {
             return Ok(None);
         };
         let record = record.into_inner();
-        let mut crossing = self.records.open_as::<Crossing>(&record)?;
+        let mut crossing = self.records.decrypt_as::<Crossing>(&record)?;
         if !with_enhanced {
             crossing = crossing.without_enhanced_document();
             // The issuer's record may restrict the document, whatever kind the officer entered.

@@ -185,7 +185,7 @@ impl DocumentLookup {
             // invariant SameAnswer).
             if self.groups.layout()?.is_some() {
                 let is_valid = |document: TravelDocument| document.status == DocumentStatus::Valid;
-                known.records.retain(|record| !self.records.open_as::<TravelDocument>(record).is_ok_and(is_valid));
+                known.records.retain(|record| !self.records.decrypt_as::<TravelDocument>(record).is_ok_and(is_valid));
             }
             let standing = self.standing_for(admitted, shown, &known)?;
             if is_reported(&standing) {
@@ -418,10 +418,10 @@ impl DocumentLookup {
         }
         Ok(match visibility.show(Hidden::new(record), true) {
             Seen::Full(record) => {
-                Some(Held { id: Some(id).filter(|_| !enhanced), document: self.records.open_as(record.get())? })
+                Some(Held { id: Some(id).filter(|_| !enhanced), document: self.records.decrypt_as(record.get())? })
             }
             Seen::Primary(record) => {
-                Some(Held { id: None, document: record.minimal(|record| self.records.open_as(record))? })
+                Some(Held { id: None, document: record.minimal(|record| self.records.decrypt_as(record))? })
             }
             Seen::Nothing => None,
         })

@@ -118,7 +118,9 @@ impl DocumentLookup {
             return Some(List::papers(vec![self.records.passport_token(&passport.number)], usize::MAX));
         }
         let mut tokens = vec![self.records.birth_token(holder.birth_date?.from)];
-        tokens.extend(self.records.clues(&Query { name: Some(holder.name.clone()), ..Query::default() }.likeness()));
+        tokens.extend(
+            self.records.blocking_key_tokens(&Query { name: Some(holder.name.clone()), ..Query::default() }.likeness()),
+        );
         (tokens.len() > 1).then(|| List::papers(tokens, usize::MAX))
     }
 
@@ -216,7 +218,7 @@ impl DocumentLookup {
         if held.document.kind != TravelDocumentKind::Visa && !is_application(&record.header) {
             return Ok(None);
         }
-        let paper: Paper = self.records.open_as(&record)?;
+        let paper: Paper = self.records.decrypt_as(&record)?;
         let is_own = holders.iter().any(|it| paper.is_of(it));
         // A manifest's further passports come without a name, so they must not vouch for the holder.
         let has_name = holders.iter().any(|it| !it.name.is_empty());

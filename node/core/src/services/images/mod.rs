@@ -28,7 +28,7 @@ use raft::groups::Groups;
 use crate::audit::Released;
 use crate::gate::{Admitted, Gate, Need};
 use crate::records::store::RecordStore;
-use crate::records::{Heading, RecordType, Records, unopened};
+use crate::records::{Heading, RecordType, Records, crypto_error};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
 use crate::services::images::decoder::Decoder;
@@ -118,7 +118,7 @@ impl ImageService {
     pub(super) async fn attachments<T: RecordType>(&self, record: RecordId) -> Result<Vec<T::Message>, ApiError> {
         let all = self.store.attached(record, self.records.keys().ring().pictured(record)).await?;
         let of_kind = all.iter().filter(|it| it.header.kind == T::KIND);
-        of_kind.map(|it| Ok(self.records.open_as::<T>(it)?.message(&it.header))).collect()
+        of_kind.map(|it| Ok(self.records.decrypt_as::<T>(it)?.message(&it.header))).collect()
     }
 
     /// An image of this record. Another record's image reads as missing.
@@ -126,7 +126,7 @@ impl ImageService {
         let id = id_of("image", image)?;
         let stored = self.store.get(record.dataset, id).await?;
         let stored = stored.filter(|stored| stored.header.kind == RecordKind::Image).ok_or(ApiError::NoRecord)?;
-        let image: Image = self.records.open_as(&stored)?;
+        let image: Image = self.records.decrypt_as(&stored)?;
         if image.record != record.id {
             return Err(ApiError::NoRecord);
         }
@@ -171,7 +171,7 @@ impl ImageService {
         keys.ready_for(record.dataset, admitted.left()?).await?;
         let draft = self.records.encrypt(heading, &image)?;
         let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &content);
-        let content = content.map_err(|error| unopened("a new image", &error))?;
+        let content = content.map_err(|error| crypto_error("a new image", &error))?;
         let event = self.writer.change_event(admitted, ATTACH.kind, change_id)?;
         let command = Command::AttachImage(AttachImage { record: record.id, draft, content, event });
         change_answer(self.writer.propose_about(id, admitted, change_id, command).await?, warnings)
@@ -265,7 +265,7 @@ impl ImageService {
         let stored = self.store.image(header.dataset, header.id).await?;
         let stored = stored.ok_or_else(|| ApiError::Internal(format!("image {} has no bytes", header.id)))?;
         let content = self.records.keys().open(Scope::Image(header.dataset, header.id), &stored.sealed);
-        let content = content.map_err(|error| unopened(&format!("image {}", header.id), &error))?;
+        let content = content.map_err(|error| crypto_error(&format!("image {}", header.id), &error))?;
         Ok((image.message(&header), content))
     }
 }

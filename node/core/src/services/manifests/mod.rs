@@ -115,7 +115,7 @@ impl ManifestReader {
 
     pub fn open_apis_record<T: RecordType>(&self, record: Option<StoredRecord>) -> Result<Option<Opened<T>>> {
         let record = record.filter(|record| record.header.kind == T::KIND);
-        record.map(|record| Ok(Opened { body: self.records.open_as(&record)?, header: record.header })).transpose()
+        record.map(|record| Ok(Opened { body: self.records.decrypt_as(&record)?, header: record.header })).transpose()
     }
 
     /// A flight or an entry, if the caller may see it.
@@ -133,7 +133,7 @@ impl ManifestReader {
         let record =
             record.and_then(|record| admitted.visibility.admit(Hidden::new(record)).ok()).map(|it| it.into_inner());
         let record = record.filter(|record| !is_carrier(admitted) || record.header.owner == admitted.caller.agency);
-        record.map(|record| Ok(Opened { body: self.records.open_as(&record)?, header: record.header })).transpose()
+        record.map(|record| Ok(Opened { body: self.records.decrypt_as(&record)?, header: record.header })).transpose()
     }
 
     /// Like `seen_apis_record`, for an id in a request. The read includes every acknowledged change.

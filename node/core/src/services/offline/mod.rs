@@ -30,7 +30,7 @@ use crate::audit::island::{DECISION_TOKENS, ISLAND_AFTER, Island};
 use crate::gate::Admitted;
 use crate::records::lane_queries::{PendingDecisions, bytes_max};
 use crate::records::store::RecordStore;
-use crate::records::{CROSSINGS, Records, unopened};
+use crate::records::{CROSSINGS, Records, crypto_error};
 use crate::runtime::error::{ApiError, AuditError};
 use crate::services::shards::Shards;
 use crate::services::shards::reach::{LANE_WAIT, Reach, is_up, out_of_reach};
@@ -165,7 +165,7 @@ impl OfflineDecisions {
             for (id, crossing) in &decision.crossings {
                 let stored = self.store.version(CROSSINGS, *id, 1).await?;
                 is_reused |=
-                    stored.map(|it| self.records.open_as::<Crossing>(&it)).transpose()?.as_ref() != Some(crossing);
+                    stored.map(|it| self.records.decrypt_as::<Crossing>(&it)).transpose()?.as_ref() != Some(crossing);
             }
         }
         Ok(is_reused.then(|| {
@@ -218,7 +218,7 @@ impl OfflineDecisions {
 
     fn open_pending(&self, header: EventHeader, payload: &Sealed) -> Result<Pending, ApiError> {
         let plain = self.records.keys().open(Scope::Event(header.id), payload);
-        let plain = plain.map_err(|error| unopened("an offline decision", &error))?;
+        let plain = plain.map_err(|error| crypto_error("an offline decision", &error))?;
         let EventPayload { text, epoch, .. } = EventPayload::from_cbor(&plain).map_err(damaged)?;
         let bytes = text.as_deref().and_then(from_hex).ok_or_else(|| damaged("its records are missing"))?;
         let decided = Stamp { by: UserId::new(&header.user)?, at: UnixMillis(header.at_ms) };

@@ -109,7 +109,7 @@ impl OverrideService {
                 return Err(model::base::error::Invalid::new("birth_date", reason.into()).into());
             }
             if state == RecordState::Active && version == seen_version {
-                let listed = self.records.open(record.get())?;
+                let listed = self.records.decrypt_lookout(record.get())?;
                 content.check_distinct(&listed)?;
                 waits = opened.waits(&listed);
             }
@@ -141,7 +141,7 @@ impl OverrideService {
         // The lookout's creator may approve the override, but the user who recorded the override may not.
         let object = Object { creator: stored.header.recorded.by.clone(), ..Object::of(header) };
         self.gate.may(admitted, Act::Approve, object)?;
-        let approved = Opened { is_approved: true, ..self.records.open_override(stored)? };
+        let approved = Opened { is_approved: true, ..self.records.decrypt_override(stored)? };
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
         let command = Later::ApproveOverride(Box::new(ApproveOverride {
             draft: self.records.override_draft(lookout, id, &approved)?,
@@ -176,7 +176,7 @@ impl OverrideService {
         let (stored_overrides, record) = (store.overrides(DATASET, lookout).await?, store.get(DATASET, lookout).await?);
         let record = require_visible(&admitted.visibility, record)?;
         self.reader.readable(admitted, &record)?;
-        let listed = self.records.open(record.get())?;
+        let listed = self.records.decrypt_lookout(record.get())?;
         let result = |stored: &StoredOverride| ResultRef {
             id: stored.header.id.0,
             version: stored.header.version(),
@@ -201,7 +201,7 @@ impl OverrideService {
         lookout: &Lookout,
         at: UnixMillis,
     ) -> Result<message::OverrideRecord, ApiError> {
-        let opened = self.records.open_override(stored)?;
+        let opened = self.records.decrypt_override(stored)?;
         let (waits, content, header) = (opened.waits(lookout), opened.content, &stored.header);
         let void = content.check_distinct(lookout).err();
         let state = match (&header.ended, &void) {

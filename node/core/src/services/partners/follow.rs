@@ -138,6 +138,6 @@ impl Consultations {
         };
         // If the token cannot be made, the client cannot follow up. That is safe, because a verdict with a pending
         // partner is not GO.
-        coverage.follow = self.records.place_token(&ticket.encode_to_vec()).unwrap_or_default();
+        coverage.follow = self.records.encrypt_page_token(&ticket.encode_to_vec()).unwrap_or_default();
     }
 }

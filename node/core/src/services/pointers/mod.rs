@@ -194,7 +194,7 @@ fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec
     let mut enhanced = if header.kind == RecordKind::EnhancedDocument { tokens.clone() } else { BTreeSet::new() };
     match header.kind {
         RecordKind::Crossing => {
-            if let Ok(crossing) = records.open_as::<Crossing>(record) {
+            if let Ok(crossing) = records.decrypt_as::<Crossing>(record) {
                 tokens.remove(&ring.tally(&crossing, &header.owner));
                 let (all, shown) = (crossing.ways(), crossing.without_enhanced_document().ways());
                 enhanced.extend(all.difference(&shown).map(|way| ring.crossing(way)));
@@ -206,7 +206,7 @@ fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec
             }
         }
         RecordKind::Manifest => {
-            if let Ok(entry) = records.open_as::<Passenger>(record) {
+            if let Ok(entry) = records.decrypt_as::<Passenger>(record) {
                 let people = entry.traveller().people();
                 let lookup_tokens =
                     Vec::from_iter(people.iter().flat_map(ManifestReader::manifest_keys).map(|it| ring.case(&it)));
@@ -215,13 +215,13 @@ fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec
             }
         }
         RecordKind::I94 => {
-            if let Ok(case) = records.open_as::<Case>(record) {
+            if let Ok(case) = records.decrypt_as::<Case>(record) {
                 let lookup_tokens = Vec::from_iter(case.people.iter().flat_map(|holder| records.stay_tokens(holder)));
                 tokens.retain(|token| lookup_tokens.contains(token));
             }
         }
         _ => {
-            if let Ok(document) = records.open_as::<TravelDocument>(record) {
+            if let Ok(document) = records.decrypt_as::<TravelDocument>(record) {
                 let lookup_tokens = records.numbers(&document.number_keys());
                 tokens.retain(|token| lookup_tokens.contains(token));
             }

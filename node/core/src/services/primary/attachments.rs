@@ -84,7 +84,7 @@ impl PrimaryService {
             self.reader.get_visible_as(admitted, RecordKind::Crossing, Act::Update, crossing).await?.into_inner();
         let stored = self.store.get(CROSSINGS, id).await?;
         let stored = stored.filter(|it| it.header.kind == RecordKind::Biometric).ok_or(ApiError::NoRecord)?;
-        if self.records.open_as::<Biometric>(&stored)?.crossing != crossing {
+        if self.records.decrypt_as::<Biometric>(&stored)?.crossing != crossing {
             return Err(ApiError::NoRecord);
         }
         self.images.detach_from(admitted, BIOMETRIC_REMOVE, change_id, &record, stored.header).await

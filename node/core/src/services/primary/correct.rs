@@ -145,7 +145,7 @@ impl Dispositions {
         if base.header.state != RecordState::Active {
             return Err(invalid("id", "this crossing is void"));
         }
-        let before: Crossing = self.records.open_as(&base)?;
+        let before: Crossing = self.records.decrypt_as(&base)?;
         match Right::of(&admitted.caller.user, self.supervises(admitted), (&base.header, &before), admitted.at) {
             Right::Void => self.gate.check_passkey(admitted).await?,
             Right::Correct if !void => {}
@@ -196,7 +196,7 @@ impl Dispositions {
             let record =
                 walk.record(row).await?.filter(|it| it.header.kind.is_case() && it.header.owner == header.owner);
             let Some(record) = record else { continue };
-            let case: Case = self.records.open_as(&record)?;
+            let case: Case = self.records.decrypt_as(&record)?;
             let target = match &case.details {
                 Details::I94(i94) if i94.crossing == Some(id) && case.state != CaseState::Void => &mut related.i94,
                 Details::Secondary(inspection) => {

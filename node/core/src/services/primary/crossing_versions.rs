@@ -33,7 +33,7 @@ impl Dispositions {
         let may_write = newest.header.state == RecordState::Active
             && newest.header.owner == admitted.caller.agency
             && (gate.authority().is_none() || gate.may_use(admitted, Function::CrossingRecord));
-        let crossing = self.records.open_as(newest)?;
+        let crossing = self.records.decrypt_as(newest)?;
         let right =
             Right::of(&admitted.caller.user, self.supervises(admitted), (&newest.header, &crossing), admitted.at);
         let [can_correct, can_void] = [Right::Correct, Right::Void].map(|needed| may_write && right >= needed);
@@ -57,7 +57,7 @@ impl Dispositions {
             crossing: None,
             written_at: if header.version == 1 { header.created.at } else { header.updated.at }.rfc3339_seconds(),
             written_by: header.updated.by.to_string(),
-            reason: self.records.open_as::<Corrected>(&seen.stored)?.reason,
+            reason: self.records.decrypt_as::<Corrected>(&seen.stored)?.reason,
             void: header.state != RecordState::Active,
         };
         Ok(Some(message::CrossingVersion { crossing: Some(crossing_message(seen)), ..version }))

@@ -82,14 +82,15 @@ impl PrimaryService {
         let after = match request.page_token.as_str() {
             "" => to.map(before),
             token => {
-                let position = self.records.place_of(token).and_then(|position| decode_position(&position));
+                let position = self.records.decrypt_page_token(token).and_then(|position| decode_position(&position));
                 Some(position.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
             }
         };
         self.shards.current(admitted).await?;
         let (found, next) = self.crossings.crossings_after(admitted, &wanted, (from, after), size).await?;
         let next = next.map(|Timed { at, id, .. }| [&at.0.to_be_bytes()[..], &id.0].concat());
-        let next_page_token = next.map(|position| self.records.place_token(&position)).transpose()?.unwrap_or_default();
+        let next_page_token =
+            next.map(|position| self.records.encrypt_page_token(&position)).transpose()?.unwrap_or_default();
         let results = found.iter().map(|one| audit_reference(one.header.id, one.header.version)).collect();
         let payload = EventPayload { results, ..admitted.payload() };
         let crossings = found.into_iter().map(crossing_message).collect();

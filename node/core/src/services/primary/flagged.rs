@@ -45,7 +45,7 @@ impl Dispositions {
             (page_size(request.page_size)?, &admitted.caller, self.shards.current_logs(admitted).await?);
         let mut ranges = logs.within(Some(admitted.at.before(PERIOD_MS)), None).await?;
         if !request.page_token.is_empty() {
-            let before = self.records.place_of(&request.page_token).and_then(|bytes| positions_of(&bytes));
+            let before = self.records.decrypt_page_token(&request.page_token).and_then(|bytes| positions_of(&bytes));
             let before = before.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?;
             ranges = ranges.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
         }
@@ -76,7 +76,7 @@ impl Dispositions {
             }
         };
         let next_page_token =
-            next.map(|next| self.records.place_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
+            next.map(|next| self.records.encrypt_page_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
         let body =
             message::FlaggedCrossingsResponse { crossings, next_page_token, behind: logs.lagging_names(), audit: None };
         let payload = EventPayload { results, ..admitted.payload() };

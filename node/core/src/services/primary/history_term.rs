@@ -39,7 +39,7 @@ impl QueryHistory {
         let rows = store.timeline(&tokens, None, 2 * TRAVELLERS_MAX).await?;
         let wanted = Vec::from_iter(rows.iter().map(|row| (CROSSINGS, row.id, None)));
         for record in store.get_many(&wanted).await?.into_iter().flatten() {
-            let crossing: Crossing = self.records.open_as(&record)?;
+            let crossing: Crossing = self.records.decrypt_as(&record)?;
             if crossing.lane == SECONDARY {
                 continue;
             }

@@ -134,7 +134,7 @@ impl PrimaryService {
         for record in stored.into_iter().take(SCANNED_MAX) {
             if (&record.header.owner, record.header.level) == (agency, AccessLevel::One) {
                 let (id, created) = (record.header.id, record.header.created.clone());
-                let CaseFile { case, annex, .. } = self.records.open_as(&record)?;
+                let CaseFile { case, annex, .. } = self.records.decrypt_as(&record)?;
                 known.insert(id, Referred { id, created, case, annex, stored: Some(record) });
             }
         }

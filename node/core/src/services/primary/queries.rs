@@ -143,7 +143,7 @@ impl QueryHistory {
         let before = match request.page_token.as_str() {
             "" => None,
             token => {
-                let positions = self.records.place_of(token).and_then(|bytes| positions_of(&bytes));
+                let positions = self.records.decrypt_page_token(token).and_then(|bytes| positions_of(&bytes));
                 Some(positions.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
             }
         };
@@ -170,7 +170,7 @@ impl QueryHistory {
             shown.push(query);
         }
         let next_page_token =
-            next.map(|next| self.records.place_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
+            next.map(|next| self.records.encrypt_page_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
         let body =
             message::QueriesResponse { queries: shown, next_page_token, behind: logs.lagging_names(), audit: None };
         let payload = EventPayload { beside: Beside::of(Vec::new(), encounters), ..admitted.payload() };

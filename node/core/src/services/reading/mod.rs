@@ -108,7 +108,7 @@ impl RecordReader {
         if token.is_empty() {
             return Ok(None);
         }
-        let position = self.records.place_of(token).and_then(|position| position.try_into().ok());
+        let position = self.records.decrypt_page_token(token).and_then(|position| position.try_into().ok());
         Ok(Some(RecordId(position.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)))
     }
 
@@ -126,7 +126,7 @@ impl RecordReader {
         self.store.catch_up(None, admitted.left()?).await?;
         drop(parked);
         let (records, next) = self.visible_page(after, walk, size, admitted).await?;
-        Ok((records, next.map(|after| self.records.place_token(&after.0)).transpose()?.unwrap_or_default()))
+        Ok((records, next.map(|after| self.records.encrypt_page_token(&after.0)).transpose()?.unwrap_or_default()))
     }
 
     /// A page of visible records and the position to continue after. It ends when it is full and another record
@@ -177,7 +177,7 @@ impl RecordReader {
 
     /// Decrypts and converts a record that the caller may see.
     pub fn message<T: RecordType>(&self, record: &Visible<StoredRecord>) -> Result<T::Message, ApiError> {
-        Ok(self.records.open_as::<T>(record.get())?.message(&record.get().header))
+        Ok(self.records.decrypt_as::<T>(record.get())?.message(&record.get().header))
     }
 
     /// The newest version of a record of a kind, if the caller sees it and may act on it.

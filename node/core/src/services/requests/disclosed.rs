@@ -80,7 +80,7 @@ impl Requests {
         let caller = &admitted.caller;
         let account = self.groups.get(GroupId::Directory)?.read(|state| state.profile(&caller.user))?;
         let account = account.filter(|account| on.session.is_some() && account.agency == caller.agency);
-        let personal = account.map(|account| self.records.open_personal(&account)).transpose()?;
+        let personal = account.map(|account| self.records.decrypt_personal(&account)).transpose()?;
         let (name, contact) = personal.map_or((None, None), |personal| (Some(personal.name), personal.contact));
         Ok(Recipient {
             name: name.unwrap_or_else(|| caller.user.to_string()),

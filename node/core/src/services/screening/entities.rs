@@ -99,7 +99,7 @@ impl ScreeningService {
         for id in self.possible_records(admitted, &request.id).await? {
             match require_visible(&admitted.visibility, self.store.watched(id, None)?) {
                 Ok(record) => {
-                    names.insert(self.records.open(record.get())?.display_name().to_string());
+                    names.insert(self.records.decrypt_lookout(record.get())?.display_name().to_string());
                     found = found.or((record.get().header.state != RecordState::Removed).then_some(id));
                 }
                 Err(ApiError::NoRecord) => {}

@@ -191,7 +191,9 @@ impl Searcher {
 
     /// The instructions to officers in the hits' lookouts, read from the watch set.
     pub fn instructions<'a>(&self, hits: impl IntoIterator<Item = &'a Hit>) -> Instructions {
-        Instructions::read(hits, |hit| self.records.open(&self.store.watched(hit.id, Some(hit.version)).ok()??).ok())
+        Instructions::read(hits, |hit| {
+            self.records.decrypt_lookout(&self.store.watched(hit.id, Some(hit.version)).ok()??).ok()
+        })
     }
 
     /// The `as_of` of an answer with these positions and this staleness.

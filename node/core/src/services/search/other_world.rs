@@ -126,7 +126,8 @@ impl OtherWorld {
         };
         let (hits, more) = search(&question)?;
         let by_policy = input.by_policy(at, &rules, &Visibility::Ungated, tables).as_ref().map(search).transpose()?;
-        let open = |hit: &model::screening::screen::Hit| self.judge.records.open(given.records.get(&hit.id)?).ok();
+        let open =
+            |hit: &model::screening::screen::Hit| self.judge.records.decrypt_lookout(given.records.get(&hit.id)?).ok();
         let screened = Screened {
             presented: &input.presented,
             by_policy: by_policy.map(|(hits, _)| model::screening::primary::of_hits(1, &hits)),

@@ -293,7 +293,8 @@ impl SelfTest {
     /// What a digest covers of a record: nothing unless it is in the watch set. None if that is unknown.
     fn watched_row(&self, record: &StoredRecord) -> Option<Vec<u8>> {
         let RecordHeader { id, kind, version, state, content, life, .. } = &record.header;
-        let is_reported = || Some(self.records.open_as::<TravelDocument>(record).ok()?.status != DocumentStatus::Valid);
+        let is_reported =
+            || Some(self.records.decrypt_as::<TravelDocument>(record).ok()?.status != DocumentStatus::Valid);
         if *kind != RecordKind::Lookout && !(is_active_document(record) && is_reported()?) {
             return Some(Vec::new());
         }

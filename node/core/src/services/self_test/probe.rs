@@ -125,8 +125,10 @@ impl<'a> Lane<'a> {
             && header.state == RecordState::Active
             && header.life.presence(self.at).on_primary;
         let run = || match is_lookout {
-            true => Ok(Tested::Lookout(self.test_lookout(record, &self.test.records.open(record)?, names)?)),
-            false if is_active_document(record) => self.test_document(record, &self.test.records.open_as(record)?),
+            true => {
+                Ok(Tested::Lookout(self.test_lookout(record, &self.test.records.decrypt_lookout(record)?, names)?))
+            }
+            false if is_active_document(record) => self.test_document(record, &self.test.records.decrypt_as(record)?),
             false => Ok(Tested::Skipped),
         };
         let panicked = |_| Err(ApiError::Internal("a search panicked".into()).into());

@@ -51,6 +51,9 @@ struct Page {
 }
 
 fn read_page(state: State<'_>, slots: SlotSet, after: Option<RecordId>) -> raft::storage::Result<Page> {
+    if state.records(Dataset::Niis, None, 1)?.rows.is_empty() {
+        return Ok(Page { completes: slots, ..Page::default() });
+    }
     let (mut page, mut completes) = (Page::default(), Vec::new());
     for slot in slots.iter() {
         let room = STAYS_MAX - page.records.len();
@@ -74,7 +77,7 @@ fn missing_token(records: &Records, record: &StoredRecord) -> Result<Option<Miss
     if (header.kind, header.state) != (RecordKind::I94, RecordState::Active) {
         return Ok(None);
     }
-    let way = records.open_as::<Case>(record)?.people.first().and_then(Person::family_way);
+    let way = records.decrypt_as::<Case>(record)?.people.first().and_then(Person::family_way);
     let token = way.map(|way| records.case_token(&CaseKey::traveller(&way))).filter(|it| !header.tokens.contains(it));
     Ok(token.map(|token| MissingToken { id: header.id, version: header.version, token }))
 }

@@ -302,7 +302,7 @@ impl StayReader {
                 if record.header.created.at < from {
                     break 'pages;
                 }
-                crossings.push((record.header.created.at, self.records.open_as::<Crossing>(&record)?));
+                crossings.push((record.header.created.at, self.records.decrypt_as::<Crossing>(&record)?));
             }
         }
         self.case_reader.with_departure_among(seen, &crossings).await

@@ -14,7 +14,7 @@ use raft::groups::Groups;
 
 use crate::backup::plans_token;
 use crate::keys::Keys;
-use crate::records::open_event;
+use crate::records::decrypt_event;
 use crate::runtime::error::{ApiError, Result};
 use crate::services::shards::log_reads::{LogPage, Order};
 
@@ -39,7 +39,8 @@ impl Plans {
         for (index, stored) in groups.get(FIRST)?.query(&query).await?.rows {
             let damaged = |error: String| ApiError::Internal(format!("the plan in audit leaf {index}: {error}"));
             let leaf = stored.open(index).map_err(|error| damaged(error.to_string()))?;
-            let note = open_event(keys, &leaf, stored.payload.as_ref(), keys.now())?.and_then(|payload| payload.text);
+            let note =
+                decrypt_event(keys, &leaf, stored.payload.as_ref(), keys.now())?.and_then(|payload| payload.text);
             // The signatures follow the text. They were checked before the event was written.
             let text = note.as_deref().and_then(|note| note.split("\n\n").next()).unwrap_or_default();
             let text: PlanText = serde_json::from_str(text).map_err(|error| damaged(error.to_string()))?;

@@ -27,7 +27,7 @@ use raft::routing::Share;
 
 use super::plans::Plans;
 use super::{Offer, Reply, VERSIONS_MAX, decode, encode};
-use crate::records::{DATASET, Records, unopened};
+use crate::records::{DATASET, Records, crypto_error};
 use crate::runtime::error::{ApiError, Result};
 use crate::runtime::queries::queries;
 use crate::runtime::topology::of_the_node;
@@ -114,7 +114,7 @@ impl Receiver {
     /// index could not read must not be stored.
     fn under_data_key(&self, StoredRecord { header, sealed }: &StoredRecord) -> Result<Option<StoredRecord>> {
         let (keys, scope) = (self.records.keys(), Scope::Record(DATASET, header.id));
-        let plain = keys.open(scope, sealed).map_err(|error| unopened("the port's root key is needed", &error))?;
+        let plain = keys.open(scope, sealed).map_err(|error| crypto_error("the port's root key is needed", &error))?;
         let is_readable = match header.kind {
             RecordKind::Lookout => codec::decode::<Lookout>(&plain).is_ok(),
             RecordKind::TravelDocument | RecordKind::EnhancedDocument => {
@@ -122,7 +122,7 @@ impl Receiver {
             }
             _ => false,
         };
-        let sealed = keys.seal_record(DATASET, scope, &plain).map_err(|error| unopened("a new body", &error))?;
+        let sealed = keys.seal_record(DATASET, scope, &plain).map_err(|error| crypto_error("a new body", &error))?;
         Ok((is_readable && header.dataset == DATASET).then(|| StoredRecord { header: header.clone(), sealed }))
     }
 

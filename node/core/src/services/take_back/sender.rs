@@ -16,7 +16,7 @@ use raft::routing::Share;
 
 use super::{Offer, Reply, VERSIONS_MAX, decode, encode};
 use crate::audit::island::Island;
-use crate::records::{DATASET, Records, own_copy, unopened};
+use crate::records::{DATASET, Records, crypto_error, own_copy};
 use crate::runtime::error::Result;
 use crate::services::shards::reach::is_up;
 
@@ -148,7 +148,7 @@ impl Sender {
                 Ok(versions.into_iter().rev().filter(|version| version.header.updated.at > since).collect())
             }
             RecordKind::TravelDocument | RecordKind::EnhancedDocument => {
-                let document = self.records.open_as::<TravelDocument>(&newest);
+                let document = self.records.decrypt_as::<TravelDocument>(&newest);
                 let is_valid = document.is_ok_and(|it| it.status == DocumentStatus::Valid);
                 Ok(Vec::from_iter((!is_valid).then_some(newest)))
             }
@@ -178,7 +178,7 @@ impl Sender {
                 bytes = 0;
             }
             bytes += plain.len();
-            let sealed = keys.seal(scope, &plain).map_err(|error| unopened("an offered record", &error))?;
+            let sealed = keys.seal(scope, &plain).map_err(|error| crypto_error("an offered record", &error))?;
             batch.push(StoredRecord { header, sealed });
         }
         batches.extend((!batch.is_empty()).then_some(batch));

@@ -73,7 +73,7 @@ impl Handlers<'_> {
     ) -> Reply<message::ChangeResponse> {
         let (newest, before) =
             self.service.writer.changing(self.admitted, T::KIND, record_id(id)?, expected_version).await?;
-        let body = edit(&newest.header, before.map(|before| self.service.records.open_as(&before)).transpose()?)?;
+        let body = edit(&newest.header, before.map(|before| self.service.records.decrypt_as(&before)).transpose()?)?;
         self.write(request, Heading::after(newest.header), Some(expected_version), &body).await
     }
 
@@ -87,9 +87,9 @@ impl Handlers<'_> {
     ) -> Reply<message::ChangeResponse> {
         let (Self { service: RecordHandlers { records, writer, .. }, call, admitted }, id) = (self, record_id(id)?);
         let (newest, before) = writer.changing(admitted, Paper::KIND, id, expected_version).await?;
-        let after = &edit(records.open_as(&newest)?);
+        let after = &edit(records.decrypt_as(&newest)?);
         after.check_replaces(&newest.header)?;
-        let before: Option<Paper> = before.map(|it| records.open_as(&it)).transpose()?;
+        let before: Option<Paper> = before.map(|it| records.decrypt_as(&it)).transpose()?;
         let heading = Heading::after(newest.header);
         // Only a change that is known to clear no report skips the second person. If the expected version is missing
         // here, it may exist by the time that the log decides.

@@ -34,7 +34,7 @@ pub(super) struct Page {
 
 impl Page {
     pub fn read(records: &Records, size: u32, token: &str) -> Result<Self, ApiError> {
-        let after = records.place_of(token).filter(|position| position.len() == POSITION_BYTES);
+        let after = records.decrypt_page_token(token).filter(|position| position.len() == POSITION_BYTES);
         if after.is_none() && !token.is_empty() {
             return Err(Invalid::new("page_token", "is not a token from this list".into()).into());
         }
@@ -47,7 +47,8 @@ impl Page {
         rows.sort_by_cached_key(|(position, _)| Reverse(position.clone()));
         let has_more = rows.len() > self.size;
         rows.truncate(self.size);
-        let next = rows.last().filter(|_| has_more).map(|(position, _)| records.place_token(position)).transpose()?;
+        let next =
+            rows.last().filter(|_| has_more).map(|(position, _)| records.encrypt_page_token(position)).transpose()?;
         Ok((rows.into_iter().map(|(_, row)| row).collect(), next.unwrap_or_default()))
     }
 }

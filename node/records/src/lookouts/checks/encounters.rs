@@ -184,7 +184,8 @@ impl LookoutService {
     ) -> Reply<message::LookoutEncountersResponse> {
         let page = Page::read(&self.records, request.page_size, &request.page_token)?;
         let record = self.reader.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?.into_inner();
-        let (id, created, lookout) = (record.header.id, record.header.created.at, self.records.open(&record)?);
+        let (id, created, lookout) =
+            (record.header.id, record.header.created.at, self.records.decrypt_lookout(&record)?);
         let history_reader = self.gate.with_function(admitted, Function::QueryHistory);
         self.shards.current(admitted).await?;
         let run = move |inquiries: InquiryService, viewer: Admitted| {

@@ -201,7 +201,7 @@ impl LookoutService {
         let record = self.reader.read_record(&viewer, RecordKind::Lookout, id, 0).await?.into_inner();
         // Disclosures are accounted for by the call's own visibility, so that must admit the lookout too.
         let record = admitted.visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)?.into_inner();
-        let in_force = self.records.open(&record)?;
+        let in_force = self.records.decrypt_lookout(&record)?;
         let mut change = match unsaved {
             Some(mut unsaved) => {
                 self.also_with(admitted, Function::LookoutUpdate)?;
@@ -215,7 +215,7 @@ impl LookoutService {
         }
         for stored in self.store.overrides(DATASET, record.header.id).await? {
             if stored.header.in_force(admitted.at) {
-                change.overrides.push(self.records.open_override(&stored)?);
+                change.overrides.push(self.records.decrypt_override(&stored)?);
             }
         }
         change.stored = Some(record.header);
@@ -237,7 +237,7 @@ impl LookoutService {
             None => None,
         };
         let before = match approved {
-            Some(approved) => self.records.open(&approved)?,
+            Some(approved) => self.records.decrypt_lookout(&approved)?,
             None => in_force,
         };
         let mut change = Change::adding(self.records.open_proposal(&edit)?.lookout);

@@ -265,6 +265,7 @@ impl Answer {
         let summary = match (self.hits.len(), self.gaps().as_str()) {
             (0, "") if !self.possible.is_empty() => "No hit.".to_string(),
             (0, "") => "No lookout found.".to_string(),
+            (0, gaps) if verdict.is_some_and(|it| it.state == "refer") => format!("No lookout found; {gaps}."),
             (0, gaps) => format!("NOT FULLY CHECKED: {gaps}. This is not a clear answer; ask again."),
             (1, "") => "1 lookout found.".to_string(),
             (n, "") => format!("{n} lookouts found."),

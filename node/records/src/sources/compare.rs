@@ -9,6 +9,7 @@ use model::base::ids::{GroupId, ImportId, RecordId, SourceList, Token, check_cod
 use model::base::limits::IMPORT_BATCH_MAX;
 use model::cluster::feature::Feature;
 use model::command::import::list_of_another;
+use model::records::life::Came;
 use model::records::life::weakening::{Split, split};
 use model::records::lookout::Lookout;
 use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
@@ -287,6 +288,12 @@ impl SourceRuns {
                 tally.change.unchanged += 1;
                 compared.unchanged.push(Unchanged { listed, content: header.content, is_marked: false });
             }
+            Some(record) if self.undoes_revocation_by_hand(record, &listed.body)? => {
+                let reason =
+                    "a user has revoked or denied this paper, so the row is not applied; lifting that takes two people";
+                compared.rejected.push(message::ImportRejection { row, field: "status".into(), reason: reason.into() });
+                compared.kept.push(id);
+            }
             _ => match self.count_change(tally, stored.as_ref(), Some(&listed.body))? {
                 Effect::Harmless => compared.changed.push(listed),
                 Effect::Weakens(at_once) => compared.weakened.push(Weakened { row, listed, at_once }),
@@ -294,6 +301,14 @@ impl SourceRuns {
         }
         compared.known.extend(stored.map(|_| id));
         Ok(())
+    }
+
+    /// Whether a row would make a visa or travel authorisation valid again that a user has revoked. The file may simply
+    /// be older than the revocation.
+    fn undoes_revocation_by_hand(&self, stored: &StoredRecord, listed: &Body) -> Result<bool, ApiError> {
+        let is_by_hand = stored.header.life.came == Came::Online && stored.header.state == RecordState::Active;
+        let (true, Body::Document(after)) = (is_by_hand, listed) else { return Ok(false) };
+        Ok(matches!(self.body(stored)?, Body::Document(before) if before.bars() && before.harm(Some(after)).lifted))
     }
 
     /// Notes which of the entries this import has named already.

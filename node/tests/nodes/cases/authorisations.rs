@@ -89,3 +89,17 @@ fn a_feed_of_changes_revokes_an_authorisation() {
     ann.await_boarding(&entry, "board");
     eventually(|| (ann.at_the_lane(&holder("IND"))["advice"] == "go").then_some(()));
 }
+
+#[test]
+fn an_old_file_does_not_undo_a_revocation_by_hand() {
+    let cluster = Cluster::start();
+    let (ann, approved) = (User::of(&cluster, "ann", "CBP"), [authorisation("A1", "approved", "2024-01-05")]);
+    ann.feed_papers("esta", &approved);
+    let id = ann.call("Papers/Find", json!({"number": PASSPORT}))["papers"][0]["record"]["id"].take();
+    let revoked = authorisation("A1", "revoked", "2024-01-05");
+    ann.call("Papers/Update", json!({"id": id, "expected_version": 1, "paper": revoked}));
+
+    let progress = ann.try_feed_papers("esta", &approved);
+    assert_eq!((progress.updated, progress.rejected[0].field.as_str()), (0, "status"));
+    assert_eq!(ann.latest_reasons(holder("IND")), json!(["authorisation-denied"]));
+}

@@ -247,11 +247,14 @@ fn rows_of(csv: &str) -> Vec<Value> {
     let mut lines = csv.lines().map(|line| line.split(','));
     let header = Vec::from_iter(lines.next().unwrap());
     let row = |cells| {
-        let mut row = json!({"fields": {}});
+        let (mut row, mut fields) = (json!({}), Vec::new());
         for (column, cell) in header.iter().copied().zip(cells).filter(|(_, cell): &(&str, &str)| !cell.is_empty()) {
-            let is_field = !["code", "text", "valid_from", "valid_until"].contains(&column);
-            (if is_field { &mut row["fields"] } else { &mut row })[column] = json!(cell);
+            match column {
+                "code" | "text" | "valid_from" | "valid_until" => row[column] = json!(cell),
+                _ => fields.push(json!({"name": column, "value": cell})),
+            }
         }
+        row["fields"] = json!(fields);
         row
     };
     lines.map(row).collect()

@@ -73,8 +73,11 @@ fn a_family_is_one_group_from_the_queue_to_sign_off() {
     }
     assert_eq!(each(&ann.get(&ids[1])["party"]["members"], "undecided_hits"), json!([0, 1, 0]));
     let outcomes = [("admitted", "B2"), ("handed-over", ""), ("paroled", "")];
-    let conclude =
-        |at: usize| json!({"conclude": {"disposition": outcomes[at].0, "class_of_admission": outcomes[at].1}});
+    let terms = [String::new(), String::new(), Day::of(new_id().time()).plus(30).to_string()];
+    let conclude = |at: usize| {
+        json!({"conclude": {"disposition": outcomes[at].0, "class_of_admission": outcomes[at].1,
+            "admit_until": terms[at]}})
+    };
     ann.fails("Secondary/ChangeParty", together(&ann, &ids, conclude), "members[1].steps[0].conclude.disposition");
     assert_eq!(states(&ann, &ids[0]), json!(["in-progress", "in-progress", "in-progress"]));
     ann.change("Secondary/Change", &ids[1], json!([{"confirm": {"lookout": wanted, "reason": "Fingerprints"}}]));

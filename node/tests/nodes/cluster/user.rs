@@ -30,8 +30,15 @@ impl<'a> User<'a> {
         self.try_call(call, request).unwrap()
     }
 
-    /// Sends visas or travel authorisations as changes of a feed. Returns how many were created and updated.
+    /// Sends visas or travel authorisations as changes of a feed. Returns how many were created and updated, and
+    /// fails the test if one was rejected.
     pub fn feed_papers(&self, source: &str, papers: &[Value]) -> (u64, u64) {
+        let progress = self.try_feed_papers(source, papers);
+        assert_eq!(progress.rejected, []);
+        (progress.created, progress.updated)
+    }
+
+    pub fn try_feed_papers(&self, source: &str, papers: &[Value]) -> v1::ImportProgress {
         let entry = |(row, paper): (u64, &Value)| v1::PaperEntry {
             row,
             source_ref: paper["document"]["number"].as_str().unwrap().into(),
@@ -45,9 +52,7 @@ impl<'a> User<'a> {
             let request = self.1.request(futures_util::stream::iter(steps));
             let mut answers = client.feed(request).await.unwrap().into_inner();
             answers.message().await.unwrap();
-            let progress = answers.message().await.unwrap().unwrap();
-            assert_eq!(progress.rejected, []);
-            (progress.created, progress.updated)
+            answers.message().await.unwrap().unwrap()
         })
     }
 

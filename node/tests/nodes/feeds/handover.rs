@@ -63,9 +63,9 @@ fn f9_an_owner_gets_every_version_and_is_told_what_is_left_out() {
 }
 
 #[test]
-fn a_travel_authorisation_is_handed_over_with_its_decision_and_its_passport() {
+fn a_visa_is_handed_over_with_the_passport_that_it_is_tied_to() {
     let hub = hub();
-    let document = json!({"kind": "travel-authorisation", "number": "A1", "country": "USA", "status": "denied"});
+    let document = json!({"kind": "visa", "number": "N4471902", "country": "USA", "status": "revoked"});
     let paper = json!({"document": document, "passport_number": "Z1234567", "passport_country": "IND"});
     hub.user("ann").call("Papers/Create", json!({"paper": paper}));
     let archive = json!({"id": "ARCHIVE", "name": "Archive", "active": true});
@@ -81,5 +81,5 @@ fn a_travel_authorisation_is_handed_over_with_its_decision_and_its_passport() {
     }
     let data = &serde_json::from_str::<Value>(lines[0].as_str().unwrap()).unwrap()["data"];
     let fields = ["kind", "status", "passport_number", "passport_country"].map(|field| &data[field]);
-    assert_eq!(fields, ["travel-authorisation", "denied", "Z1234567", "IND"]);
+    assert_eq!(fields, ["visa", "revoked", "Z1234567", "IND"]);
 }

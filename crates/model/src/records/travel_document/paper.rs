@@ -188,10 +188,14 @@ impl Paper {
 
     /// Whether it is tied to a person's passport, or is issued to them.
     pub fn is_of(&self, person: &Person) -> bool {
+        // With the holder's name, date of birth and passport number, another country is taken for a typing error.
+        let is_named = self.annex.passport.is_some()
+            && self.document.is_issued_to(&Person { nationality: None, ..person.clone() });
         let is_tied = self.annex.passport.as_ref().zip(person.document.as_ref()).is_some_and(|(own, shown)| {
             let issuer = shown.country.as_deref().or(person.nationality.as_deref());
             normalise_number(&own.number) == normalise_number(&shown.number)
-                && issuer.is_none_or(|it| it == own.country || country::may_be_one_issuer(it, &own.country))
+                && (is_named
+                    || issuer.is_none_or(|it| it == own.country || country::may_be_one_issuer(it, &own.country)))
         });
         is_tied || self.document.is_issued_to(person)
     }
@@ -274,6 +278,21 @@ mod tests {
             let shown = DocumentUsed { number: number.into(), kind: None, country: Some(state.into()) };
             let person = Person { document: Some(shown), ..Person::default() };
             assert_eq!(authorisation(Decision::Denied, "").is_of(&person), expected, "{number} {state}");
+        }
+    }
+
+    #[test]
+    fn the_name_and_date_of_birth_outweigh_a_mistyped_country() {
+        let mut denied = authorisation(Decision::Denied, "");
+        (denied.document.names, denied.document.birth_date) = (vec!["Luc Fournier".into()], "1981-06-14".parse().ok());
+        denied.document.nationality = Some("FRA".into());
+        for (name, number, expected) in
+            [("LUC FOURNIER", "19FR44710", true), ("LUC FOURNIER", "X1", false), ("ANA RUIZ", "19FR44710", false)]
+        {
+            let document = Some(DocumentUsed { number: number.into(), kind: None, country: Some("CAN".into()) });
+            let (birth_date, nationality) = ("1981-06-14".parse().ok(), Some("CAN".into()));
+            let person = Person { name: name.into(), birth_date, nationality, document, ..Person::default() };
+            assert_eq!(denied.is_of(&person), expected, "{name} {number}");
         }
     }
 

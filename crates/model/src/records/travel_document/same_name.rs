@@ -9,6 +9,22 @@ const NO_NAME: [&str; 3] = ["FNU", "LNU", "XXX"];
 /// short. The zone's `<<` is read as one blank.
 const TRUNCATED_LENGTHS: [usize; 3] = [29, 30, 38];
 
+/// Letters that romanisations exchange for one another, as in `Sergey` and `Sergei`, or `Kouznetsov` and `Kuznetsov`.
+/// Vowels stay apart, because they tell twins such as `Hassan` and `Hussein` from each other.
+const ONE_SOUND: [(&str, &str); 7] =
+    [("OU", "U"), ("PH", "F"), ("KH", "H"), ("X", "KS"), ("W", "V"), ("Y", "I"), ("J", "I")];
+/// The spellings of the commonest given name, without doubled letters. They differ in their vowels.
+const MUHAMMAD: [&str; 6] = ["MUHAMAD", "MUHAMED", "MOHAMAD", "MOHAMED", "MUHAMET", "MOHAMET"];
+
+/// The form that the romanisations of a word share.
+fn by_sound(word: &str) -> String {
+    let mut letters =
+        Vec::from_iter(ONE_SOUND.iter().fold(word.to_string(), |word, (from, to)| word.replace(from, to)).chars());
+    letters.dedup();
+    let word = String::from_iter(letters);
+    if MUHAMMAD.contains(&word.as_str()) { MUHAMMAD[0].into() } else { word }
+}
+
 /// A name without placeholders and apostrophes.
 fn bare(name: &str) -> String {
     let parts = name.split([' ', ',']).filter(|part| !NO_NAME.iter().any(|it| it.eq_ignore_ascii_case(part)));
@@ -19,13 +35,15 @@ fn bare(name: &str) -> String {
 /// or the way in which a single name is written.
 pub(crate) fn is_one_name(one: &str, other: &str) -> bool {
     let may_be_truncated = [one, other].map(|name| name.is_ascii() && TRUNCATED_LENGTHS.contains(&name.len()));
-    in_any_spelling(&bare(one), &bare(other), |mut one, mut other| {
+    let agree = |mut one: Vec<String>, mut other: Vec<String>| {
         one.dedup();
         other.dedup();
         (!one.is_empty() && one.concat() == other.concat())
-            || is_part_of(&one, &other, may_be_truncated[0])
-            || is_part_of(&other, &one, may_be_truncated[1])
-    })
+            || is_part_of(&one, &other, may_be_cut[0])
+            || is_part_of(&other, &one, may_be_cut[1])
+    };
+    let sounds = |words: &[String]| Vec::from_iter(words.iter().map(|word| by_sound(word)));
+    in_any_spelling(&bare(one), &bare(other), |one, other| agree(sounds(&one), sounds(&other)) || agree(one, other))
 }
 
 /// Whether each word of `part` matches a different word of `whole`, and the first word of `whole` is among those
@@ -54,7 +72,7 @@ fn is_part_of(part: &[String], whole: &[String], may_be_truncated: bool) -> bool
 /// The last word of the family name, which spellings of one name share. Search tokens derived from it are stored, so
 /// this function's results must not change.
 pub(crate) fn family_word(name: &str) -> Option<String> {
-    words(&bare(name.split(',').next()?)).pop()
+    words(&bare(name.split(',').next()?)).last().map(|word| by_sound(word))
 }
 
 #[cfg(test)]
@@ -74,6 +92,10 @@ mod tests {
             ("Maria Fernanda Albuquerque de Fiskeletti Nascimento", "M ALBUQUERQUE DE FISKELETTI NASCIMENTO"),
             ("Maria Fernanda Albuquerque de Fiskel Nascimento", "MARIA ALBUQUERQUE DE FISKEL NASCIMENTO"),
             ("Mariana Albuquerque de Fiskele Nascimento", "MARI ALBUQUERQUE DE FISKELE NASCIMENTO"),
+            ("Sergey Kuznetsov", "SERGEI KOUZNETSOV"),
+            ("Yulia Maximova", "JULIA MAKSIMOWA"),
+            ("Mohammed Hassan", "MUHAMMAD HASAN"),
+            ("Youssef Khalil", "YUSSEF HALIL"),
             ("FNU Sunarto", "SUNARTO"),
             ("FNU Sunarto", "SUNARTO SUNARTO"),
             ("FNU Sunarto", "XXX SUNARTO"),
@@ -89,6 +111,8 @@ mod tests {
             ("Helena Haskaradi", "MARGIT HASKARADI"),
             ("Daniel Garcia Lopez", "DANIELA GARCIA LOPEZ"),
             ("Maria Elena Garcia", "MARIA ISABEL GARCIA"),
+            ("Hassan Karimi", "HUSSEIN KARIMI"),
+            ("Mohamed Karimi", "MAHMOUD KARIMI"),
             ("Ali Hassan", "OMAR ALI HASSAN"),
             ("H Haskaradi", "HELENA HASKARADI"),
             ("FNU Sunarto", "BUDI SUNARTO"),

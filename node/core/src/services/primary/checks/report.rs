@@ -56,8 +56,8 @@ pub enum Finding {
     },
     /// The answers behind the partners' flags, for the referral case.
     Partners(PartnerFindings),
-    /// An entry rule accepts the visa that was shown, although it has expired or is used up. This withdraws those two
-    /// flags, and is the only finding that withdraws any.
+    /// An entry rule accepts the visa that was shown, although it has expired. This withdraws `Flag::VisaExpired`, and
+    /// is the only finding that withdraws a flag.
     VisaRevalidated,
 }
 
@@ -122,10 +122,7 @@ impl Report {
                 let member = self.member(position);
                 (member.papers, member.history) = (papers, *history);
             }
-            Finding::VisaRevalidated => {
-                let run_out = [(position, Flag::VisaExpired), (position, Flag::VisaEntriesUsed)];
-                self.flags.raised.retain(|raised| !run_out.contains(raised));
-            }
+            Finding::VisaRevalidated => self.flags.raised.retain(|it| *it != (position, Flag::VisaExpired)),
             Finding::Entry(traveller) => self.member(position).entry = Some(traveller),
             Finding::EntryLine { notice, paper } => {
                 self.flags.entries.push(notice);

@@ -7,7 +7,8 @@ import { lookout } from "./lane.js";
 test("a family is taken, concluded and signed off together", async ({ page, cluster, signIn, check }) => {
   const { main, eventually, fill, follow, group, region, row, save, step } = desk(page);
   await lookout(cluster, { name: "Radomir Tessaloniko", action: "armed-and-dangerous", remarks: "Call the duty agent first" });
-  const family = ["--lane", 7, "--plate", "TX:PTY4410", "--name", "Radomir Tessaloniko", "--name", "Wilma Okonedo"];
+  const canadian = (name, passport) => ["--name", name, "--nationality", "CAN", "--document", `passport:${passport}:CAN`];
+  const family = ["--lane", 7, "--plate", "TX:PTY4410", ...canadian("Radomir Tessaloniko", "HK418826"), ...canadian("Wilma Okonedo", "JM770134")];
   const { encounter } = await cluster.cli("primary", "inspect", ...family);
   await cluster.cli("primary", "dispose", encounter, ...family, "--disposition", "referred");
 
@@ -34,8 +35,7 @@ test("a family is taken, concluded and signed off together", async ({ page, clus
 
   await signIn("supervisor");
   await page.goto(inspection);
-  // She gave only a name, which is too little for her I-94.
-  await step("Sign off party", {}, /warning/);
+  await step("Sign off party", {});
   await page.goto(inspection);
   await expect(region("Party of 2 in TX:PTY4410")).toContainText(/Closed\s+Handed over.*Closed\s+Admitted B2/s);
   await page.goto("/queues/overrides");

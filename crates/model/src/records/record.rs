@@ -57,6 +57,16 @@ pub struct Source {
     pub reference: String,
 }
 
+impl Source {
+    /// The id of a record of a kind that a partner sends through an interface. It is derived from a text with spaces,
+    /// which no source name can contain, so it cannot collide with the id of a record from a list, a load or another
+    /// interface.
+    #[doc(hidden)]
+    pub fn received_id(&self, kind: &str, partner: &AgencyId) -> RecordId {
+        RecordId::of_source(&format!("received {kind} {partner} {}", self.list), &self.reference)
+    }
+}
+
 /// The fields that a writer supplies. `apply` adds the version, state and stamps.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draft {

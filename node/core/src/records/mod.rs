@@ -14,6 +14,7 @@ pub(crate) mod own_copy;
 pub mod paper_data;
 mod proposals;
 pub mod sharded;
+pub(crate) mod stay_scan;
 pub mod store;
 pub mod survey;
 pub mod survey_reads;

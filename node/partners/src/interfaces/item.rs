@@ -111,7 +111,7 @@ impl InterfaceService {
         codes: &mut Codes<'_>,
     ) -> Result<Item> {
         let source = Source { list: data_type.source(&link.declaration.name)?, reference: item.reference.clone() };
-        let id = kind.received_id(&link.declaration.partner, &source);
+        let id = source.received_id(kind.code(), &link.declaration.partner);
         let (content, body) = match Operation::of(item) {
             Operation::Delete => (None, None),
             Operation::Upsert => {

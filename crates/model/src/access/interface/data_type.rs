@@ -1,8 +1,8 @@
 //! The data types that interfaces carry, and the records that belong to each.
 
 use crate::base::error::Invalid;
-use crate::base::ids::{AgencyId, RecordId, SourceList};
-use crate::records::record::{Dataset, RecordKind, Source};
+use crate::base::ids::SourceList;
+use crate::records::record::{Dataset, RecordKind};
 
 /// The prefix of the source name of every record that arrived through an interface.
 const SOURCE_PREFIX: &str = "interface:";
@@ -47,13 +47,6 @@ crate::coded! {
 }
 
 impl ItemKind {
-    /// The id of a record that a partner sends through an interface. It is derived from a text with spaces, which no
-    /// source name can contain, so it cannot collide with the id of a record from a list, a load or another interface.
-    #[doc(hidden)]
-    pub fn received_id(self, partner: &AgencyId, source: &Source) -> RecordId {
-        RecordId::of_source(&format!("received {self} {partner} {}", source.list), &source.reference)
-    }
-
     /// The kind under which a record is sent. Enhanced licences and tribal cards have none (F55).
     pub fn of(kind: RecordKind) -> Option<Self> {
         Self::ALL.iter().copied().find(|it| it.code() == kind.code())

@@ -4,7 +4,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::{DocumentStatus, ShownDocument, TravelDocument, TravelDocumentKind, holder, key_of};
-use crate::access::interface::ItemKind;
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::error::Invalid;
 use crate::base::ids::{AgencyId, SourceList, UserId};
@@ -130,8 +129,7 @@ impl Origin {
             owner: header.owner.clone(),
             feed: source.map(|it| it.list.clone()),
             author: header.life.written.by.clone(),
-            is_from_interface: source
-                .is_some_and(|it| ItemKind::TravelDocument.received_id(&header.owner, it) == header.id),
+            is_from_interface: source.is_some_and(|it| it.received_id(header.kind.code(), &header.owner) == header.id),
             is_by_hand: source.is_none() || header.life.came == Came::Online,
         }
     }

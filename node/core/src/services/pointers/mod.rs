@@ -124,11 +124,12 @@ impl Pointers {
         let Some(generation) = self.generation()? else { return Ok(()) };
         let until = self.valid_until();
         share.group().linearize(DEADLINE).await?;
-        let records = share.read(|state| match state.keeps_pointers()? {
-            true => ids.iter().filter_map(|id| state.record(dataset, *id).transpose()).collect(),
-            false => Ok(Vec::new()),
-        })?;
-        self.add(until, records.iter().flat_map(|it| pointers_of(&self.records, generation, it)).collect()).await
+        if !share.read(|state| state.keeps_pointers())? {
+            return Ok(());
+        }
+        let (routing, wanted) = (self.groups.routing()?, Vec::from_iter(ids.iter().map(|id| (dataset, *id, None))));
+        let records = batches::records(&routing, &wanted).await?.into_iter().flatten();
+        self.add(until, records.flat_map(|it| pointers_of(&self.records, generation, &it)).collect()).await
     }
 
     /// The expiry time for new pointers. Call this before reading the records.

@@ -8,18 +8,18 @@ use model::base::ids::{GroupId, RecordId};
 use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::command::Outcome;
-use model::command::index_stays::{IndexStays, MissingToken, STAYS_MAX};
+use model::command::index_stays::{IndexStays, MissingToken};
 use model::command::later::Later;
 use model::records::case::{Case, CaseKey, Person};
 use model::records::record::{Dataset, RecordKind, RecordState, StoredRecord};
 use model::storage::tables::STAY_INDEX;
 use raft::groups::Groups;
-use raft::machine::State;
 use raft::outbox::of_the_cluster;
 use raft::routing::Share;
 use tokio::time::{Instant, sleep};
 
 use crate::records::Records;
+use crate::records::stay_scan::read_page;
 use crate::runtime::env::Work;
 use crate::runtime::error::{ApiError, Result};
 use crate::services::pointers::Pointers;
@@ -39,36 +39,6 @@ struct Progress {
     retry_at: Option<Instant>,
     /// The last record that was read in a slot whose scan has not ended.
     after: Option<RecordId>,
-}
-
-/// Some records, in the order of their slots.
-#[derive(Default)]
-struct Page {
-    records: Vec<StoredRecord>,
-    /// The slots whose scan ends with this page.
-    completes: SlotSet,
-    after: Option<RecordId>,
-}
-
-fn read_page(state: State<'_>, slots: SlotSet, after: Option<RecordId>) -> raft::storage::Result<Page> {
-    if state.records(Dataset::Niis, None, 1)?.rows.is_empty() {
-        return Ok(Page { completes: slots, ..Page::default() });
-    }
-    let (mut page, mut completes) = (Page::default(), Vec::new());
-    for slot in slots.iter() {
-        let room = STAYS_MAX - page.records.len();
-        if room == 0 {
-            break;
-        }
-        let found = state.slot_records(Dataset::Niis, slot, after.filter(|id| id.slot() == slot), room)?;
-        page.records.extend(found.rows);
-        if found.cut {
-            page.after = page.records.last().map(|record| record.header.id);
-            break;
-        }
-        completes.push(slot);
-    }
-    Ok(Page { completes: completes.into_iter().collect(), ..page })
 }
 
 /// None if the record has the token or needs none.

@@ -39,8 +39,8 @@ pub(crate) fn is_one_name(one: &str, other: &str) -> bool {
         one.dedup();
         other.dedup();
         (!one.is_empty() && one.concat() == other.concat())
-            || is_part_of(&one, &other, may_be_cut[0])
-            || is_part_of(&other, &one, may_be_cut[1])
+            || is_part_of(&one, &other, may_be_truncated[0])
+            || is_part_of(&other, &one, may_be_truncated[1])
     };
     let sounds = |words: &[String]| Vec::from_iter(words.iter().map(|word| by_sound(word)));
     in_any_spelling(&bare(one), &bare(other), |one, other| agree(sounds(&one), sounds(&other)) || agree(one, other))

@@ -130,10 +130,11 @@ fn advised(form: &Form, traveller: &Traveller, index: usize, answer: &v1::Inspec
     let result = answer.travellers.get(index);
     let scanned = result.and_then(|it| it.document_checks.iter().find(|check| check.field == "name"));
     let names = [&*traveller.name, scanned.map_or("", |check| check.value.as_str()), &traveller.document];
+    let is_doubted = scans::face(form, &traveller.files).is_some() && result.is_some_and(is_chip_doubted);
     Advised {
         name: names.into_iter().find(|name| !name.is_empty()).unwrap_or("Unreadable document").into(),
         clear: is_go(result.and_then(|it| it.verdict.as_ref())) || is_go(answer.verdict.as_ref()),
-        has_doubted_chip: scans::face(form, &traveller.files).is_some() && result.is_some_and(is_chip_doubted),
+        doubted_chip: is_doubted.then(|| traveller.files.clone()),
     }
 }
 

@@ -40,9 +40,9 @@ pub struct Advised {
     pub name: String,
     /// Whether the traveller can be admitted without a reason.
     pub clear: bool,
-    /// Whether a referral should keep the photograph in the traveller's chip.
+    /// The ID of the traveller's files, if a referral should keep the photograph in their chip.
     #[serde(default)]
-    pub has_doubted_chip: bool,
+    pub doubted_chip: Option<String>,
 }
 
 #[derive(Serialize)]

@@ -27,7 +27,11 @@ pub fn add_to(environment: &mut Environment<'static>, languages: &Arc<Languages>
     let all = languages.clone();
     environment.add_filter("verdict_reason", move |state: &State<'_, '_>, reason: Option<&str>| {
         let reason = reason.unwrap_or_default();
-        of_page(&all, state).and_then(|it| it.reason(reason)).unwrap_or_else(|| verdict_reason(reason))
+        // A case's reason has one line for each finding.
+        let each =
+            |catalogue: &Catalogue| reason.split("; ").map(|line| catalogue.reason(line)).collect::<Option<Vec<_>>>();
+        let translated = of_page(&all, state).and_then(|it| it.reason(reason).or_else(|| Some(each(it)?.join("; "))));
+        translated.unwrap_or_else(|| verdict_reason(reason))
     });
     let all = languages.clone();
     environment.add_filter("message", move |state: &State<'_, '_>, english: Option<&str>| {
@@ -149,6 +153,7 @@ mod tests {
             "The document is reported stolen, and 2 more reasons to refer; not fully checked"
         );
         assert_eq!(reason("fr", Flag::VisaExpired.line()), "Le visa a expiré");
+        assert_eq!(reason("fr", &[Flag::VisaExpired.line(); 2].join("; ")), "Le visa a expiré; Le visa a expiré");
         assert_eq!(reason("fr", "A newer finding (and 1 more)"), "A newer finding, and 1 more reason to refer");
         for code in Languages::shipped().0["es"].reasons.keys() {
             assert!(lines().any(|(known, _)| known == code), "{code}");

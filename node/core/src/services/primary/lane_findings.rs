@@ -26,7 +26,7 @@ pub(super) fn exams_of(flags: impl Iterator<Item = Flag>, scan_faults: &[String]
     let exam = |flag: Flag| {
         let mut parts = vec![heading(flag)];
         parts.extend(details(flag, scan_faults)?);
-        let text = parts.join(". ").chars().take(COMMENT_CHARS_MAX).collect();
+        let text = parts.join(". ").replace(".. ", ". ").chars().take(COMMENT_CHARS_MAX).collect();
         Some((flag, Exam { kind: ExamKind::Document, positive: true, text }))
     };
     flags.filter_map(exam).collect()

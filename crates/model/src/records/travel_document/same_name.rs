@@ -17,11 +17,14 @@ const ONE_SOUND: [(&str, &str); 7] =
 const MUHAMMAD: [&str; 6] = ["MUHAMAD", "MUHAMED", "MOHAMAD", "MOHAMED", "MUHAMET", "MOHAMET"];
 
 /// The form that the romanisations of a word share.
-fn by_sound(word: &str) -> String {
-    let mut letters =
-        Vec::from_iter(ONE_SOUND.iter().fold(word.to_string(), |word, (from, to)| word.replace(from, to)).chars());
-    letters.dedup();
-    let word = String::from_iter(letters);
+fn by_sound(mut word: String) -> String {
+    for (from, to) in ONE_SOUND {
+        if word.contains(from) {
+            word = word.replace(from, to);
+        }
+    }
+    let mut previous = None;
+    word.retain(|letter| previous.replace(letter) != Some(letter));
     if MUHAMMAD.contains(&word.as_str()) { MUHAMMAD[0].into() } else { word }
 }
 
@@ -42,7 +45,7 @@ pub(crate) fn is_one_name(one: &str, other: &str) -> bool {
             || is_part_of(&one, &other, may_be_truncated[0])
             || is_part_of(&other, &one, may_be_truncated[1])
     };
-    let sounds = |words: &[String]| Vec::from_iter(words.iter().map(|word| by_sound(word)));
+    let sounds = |words: &[String]| Vec::from_iter(words.iter().cloned().map(by_sound));
     in_any_spelling(&bare(one), &bare(other), |one, other| agree(sounds(&one), sounds(&other)) || agree(one, other))
 }
 
@@ -72,7 +75,7 @@ fn is_part_of(part: &[String], whole: &[String], may_be_truncated: bool) -> bool
 /// The last word of the family name, which spellings of one name share. Search tokens derived from it are stored, so
 /// this function's results must not change.
 pub(crate) fn family_word(name: &str) -> Option<String> {
-    words(&bare(name.split(',').next()?)).last().map(|word| by_sound(word))
+    words(&bare(name.split(',').next()?)).pop().map(by_sound)
 }
 
 #[cfg(test)]

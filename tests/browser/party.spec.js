@@ -25,12 +25,12 @@ test("a family is taken, concluded and signed off together", async ({ page, clus
   await expect(region("Party of 2 in TX:PTY4410")).toContainText("Travelling with Radomir Tessaloniko");
   const inspection = page.url();
   await follow("Conclude party");
-  await fill({ Disposition: ["handed-over"], "Class of admission": ["B2"] }, group("Radomir Tessaloniko"));
-  await fill({ Disposition: ["admitted"], "Class of admission": ["B2"] }, group("Wilma Okonedo"));
+  await fill({ Disposition: ["handed-over"], "Class of admission": ["B2"] }, group("Radomir Tessaloniko, CAN"));
+  await fill({ Disposition: ["admitted"], "Class of admission": ["B2"] }, group("Wilma Okonedo, CAN"));
   await main.getByRole("button", { name: "Conclude party" }).click();
-  await expect(group("Radomir Tessaloniko")).toContainText("not allowed with the disposition");
+  await expect(group("Radomir Tessaloniko, CAN")).toContainText("not allowed with the disposition");
   await check("party-conclude");
-  await fill({ "Class of admission": [""] }, group("Radomir Tessaloniko"));
+  await fill({ "Class of admission": [""] }, group("Radomir Tessaloniko, CAN"));
   await save("Conclude party");
 
   await signIn("supervisor");

@@ -56,7 +56,8 @@ impl RecentParties {
                 travellers: vec![message::Traveller { redress_number: String::new(), ..traveller.clone() }],
                 plate: plate.trim().into(),
                 conveyance: conveyance.trim().into(),
-                direction: direction.to_string(),
+                // As in a request, an empty direction means inbound.
+                direction: if direction == Direction::Inbound { String::new() } else { direction.to_string() },
                 ..Default::default()
             })
         };

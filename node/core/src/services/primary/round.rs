@@ -253,7 +253,8 @@ impl RoundReader {
         let mut lists = Vec::new();
         let mut criteria = Vec::from_iter(all.iter().map(|wanted| (wanted, None)));
         for (input, person) in party.all().zip(&people) {
-            let family = person_of(&input.presented).family_way().filter(|_| !self.stays.is_citizen(&input.presented));
+            let is_visitor = person.is_some() && !self.stays.is_citizen(&input.presented);
+            let family = if is_visitor { person_of(&input.presented).family_way() } else { None };
             criteria.extend(person.as_ref().map(|person| (person, family)));
         }
         for (wanted, family) in criteria {

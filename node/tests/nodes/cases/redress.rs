@@ -43,6 +43,8 @@ fn redress_ends_false_stops_by_an_override_and_never_by_its_number() {
         "OverrideApprovals/Approve",
         json!({"lookout": lookout, "id": rita.get(id)["matches"][0]["override_id"]}),
     );
+    // A lane reads its node's replica, which may follow the approval by a moment. This read waits for it.
+    chief.call("Lookouts/Get", json!({"id": lookout}));
     assert_eq!([ann.advice(&innocent), ann.advice(&namesake)], ["go", "refer"]);
     ann.dispose(json!({"traveller": innocent, "disposition": "admitted"}));
     let stops = rita.call("Redress/Stops", json!({"id": id}));

@@ -96,7 +96,8 @@ async fn run(link: Arc<Link>, job: Job, mut position: feed::Position) {
 async fn queries(link: &Link) -> Result<(), Fault> {
     let stop = link.state.stop.child_token();
     let _stop_when_cut_off = stop.clone().drop_guard();
-    let mut serving = federation::serve(link.client.clone(), link.declaration.clone(), link.endpoint()?, stop).boxed();
+    let (client, state) = (link.client.clone(), link.state.clone());
+    let mut serving = federation::serve(client, link.declaration.clone(), link.endpoint()?, state, stop).boxed();
     if let Ok(ended) = timeout(QUERIES_RECOVERED, &mut serving).await {
         return Ok(ended?);
     }

@@ -38,11 +38,11 @@ fn metrics(interfaces: &[Arc<State>], now: u64) -> prometheus::Result<String> {
             let options = Opts::new(name, help).namespace("portcullis_gateway").const_label("interface", &state.name);
             if name.ends_with("_total") {
                 let counter = Counter::with_opts(options)?;
-                counter.inc_by(value as f64);
+                counter.inc_by(value);
                 registry.register(Box::new(counter))?;
             } else {
                 let gauge = Gauge::with_opts(options)?;
-                gauge.set(value as f64);
+                gauge.set(value);
                 registry.register(Box::new(gauge))?;
             }
         }
@@ -50,10 +50,10 @@ fn metrics(interfaces: &[Arc<State>], now: u64) -> prometheus::Result<String> {
     TextEncoder::new().encode_to_string(&registry.gather())
 }
 
-fn values(current: &Current, now: u64) -> [(&'static str, &'static str, u64); 13] {
+fn values(current: &Current, now: u64) -> Vec<(&'static str, &'static str, f64)> {
     let Current { status, counts, .. } = current;
     let seconds = |time: &str| UnixMillis::read("time", time).map_or(0, |time| time.0 / 1_000);
-    [
+    let whole: [(&'static str, &'static str, u64); 17] = [
         ("enabled", "1 if the cluster lets the interface run.", (current.link.strong_count() > 0).into()),
         ("lease_held", "1 if this gateway holds the lease.", current.holds_lease.into()),
         ("failing", "1 while work is being retried.", (!current.faults.is_empty()).into()),
@@ -67,5 +67,19 @@ fn values(current: &Current, now: u64) -> [(&'static str, &'static str, u64); 13
         ("refused_total", "Items and messages set aside.", counts.refused as u64),
         ("failures_total", "Failed attempts.", counts.failures as u64),
         ("resends_total", "Times that the feed began to send all records again.", counts.resends as u64),
-    ]
+        ("reaches_cluster", "1 if the last call to the cluster was answered.", current.reaches_cluster.into()),
+        ("queries_total", "Federated queries and face comparisons.", counts.queries as u64),
+        (
+            "query_failures_total",
+            "Queries that timed out, failed or met an open circuit.",
+            counts.query_failures as u64,
+        ),
+        (
+            "unanswered_queries",
+            "Queries that failed since the partner last answered.",
+            current.unanswered_queries as u64,
+        ),
+    ];
+    let time = ("query_seconds_total", "Time spent waiting for the partner.", counts.query_time.as_secs_f64());
+    whole.into_iter().map(|(name, help, value)| (name, help, value as f64)).chain([time]).collect()
 }

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use client::v1;
+use proto::federation::status;
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
@@ -49,6 +50,8 @@ pub struct Current {
     pub faults: BTreeMap<Job, (u32, String)>,
     /// The time of the oldest unsent change.
     pub behind_since: Option<u64>,
+    /// Queries that the partner has failed since it last answered one.
+    pub unanswered_queries: usize,
     pub counts: Counts,
 }
 
@@ -60,6 +63,9 @@ pub struct Counts {
     pub refused: usize,
     pub failures: usize,
     pub resends: usize,
+    pub queries: usize,
+    pub query_failures: usize,
+    pub query_time: Duration,
 }
 
 impl Current {
@@ -98,6 +104,16 @@ impl State {
         if self.current().faults.remove(&job).is_some() {
             tracing::info!(interface = self.name, ?job, "recovered");
         }
+    }
+
+    /// Records a federated query or a face comparison. `outcome` is the status that the cluster is given.
+    pub fn queried(&self, outcome: &str, took: Duration) {
+        let has_failed = [status::TIMEOUT, status::CIRCUIT_OPEN, status::FAILED].contains(&outcome);
+        let mut current = self.current();
+        current.counts.queries += 1;
+        current.counts.query_failures += usize::from(has_failed);
+        current.counts.query_time += took;
+        current.unanswered_queries = if has_failed { current.unanswered_queries + 1 } else { 0 };
     }
 
     pub fn is_running(&self) -> bool {

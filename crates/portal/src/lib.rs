@@ -9,6 +9,7 @@ mod gateway;
 pub mod invitation;
 #[doc(hidden)]
 pub mod invitees;
+mod monitor;
 pub mod report_file;
 mod screens;
 mod server;
@@ -23,6 +24,8 @@ use channel::oidc::Providers;
 use client::Client;
 use model::base::ids::ClusterId;
 use model::base::time::{Clock, Entropy};
+#[doc(hidden)]
+pub use monitor::Monitor;
 pub use server::{Portal, StartError};
 #[doc(hidden)]
 pub use web::LanguageError;

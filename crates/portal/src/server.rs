@@ -15,9 +15,11 @@ use model::access::passkey::Site;
 use model::access::screening_profile::NO_PORT;
 use proto::transport::Listener;
 use tokio::sync::Semaphore;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
+use crate::monitor::{Monitor, area_of};
 use crate::web::{Assets, LanguageError, Languages, Methods, Routes, Sealer, Templates};
 use crate::{Settings, gateway, screens, sign_in};
 
@@ -87,6 +89,8 @@ pub struct Portal {
     pub(crate) classes: crate::screens::Classes,
     pub(crate) accepted_keys: gateway::AcceptedKeys,
     pub(crate) streams: screens::Streams,
+    /// None if nobody reads the metrics.
+    pub(crate) monitor: Option<Monitor>,
 }
 
 /// Whether `HOST[:PORT]` is this machine.
@@ -115,6 +119,7 @@ impl Portal {
             classes: Default::default(),
             accepted_keys: Default::default(),
             streams: Default::default(),
+            monitor: None,
             settings,
         })
     }
@@ -130,6 +135,12 @@ impl Portal {
     pub fn with_languages(mut self, folder: &Path) -> Result<Self, LanguageError> {
         self.templates.set_languages(Languages::with_folder(folder)?);
         Ok(self)
+    }
+
+    /// Counts requests, connections and the checks of lanes.
+    #[doc(hidden)]
+    pub fn with_monitor(self, monitor: Monitor) -> Self {
+        Self { monitor: Some(monitor), ..self }
     }
 
     /// The station of all users, or nothing if each names their own.
@@ -158,11 +169,17 @@ impl Portal {
                     continue;
                 };
                 let from = remote.address.parse().map_or(Ipv4Addr::UNSPECIFIED.into(), |it: SocketAddr| it.ip());
+                let open = portal.monitor.as_ref().map(Monitor::connected);
                 let (portal, router, stopping) = (portal.clone(), router.clone(), stopping.clone());
                 let service = hyper::service::service_fn(move |request: Request<hyper::body::Incoming>| {
-                    let https = portal.https;
+                    let (portal, area, begun) = (portal.clone(), area_of(request.uri().path()), Instant::now());
                     let request = portal.with_peer(request.map(Body::new), from);
-                    router.clone().oneshot(request).map_ok(move |response| secured(response, https))
+                    router.clone().oneshot(request).map_ok(move |response: Response| {
+                        if let Some(monitor) = &portal.monitor {
+                            monitor.responded(area, response.status(), begun.elapsed());
+                        }
+                        secured(response, portal.https)
+                    })
                 });
                 tokio::spawn(async move {
                     let mut http = hyper::server::conn::http1::Builder::new();
@@ -172,7 +189,7 @@ impl Portal {
                         connection.as_mut().graceful_shutdown();
                         drop(connection.await);
                     }
-                    drop(permit);
+                    drop((permit, open));
                 });
             }
         };

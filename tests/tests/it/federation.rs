@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use client::v1;
 use portcullis_tests::gateway::{Gateway, Partner, Site, WAIT_MAX};
-use portcullis_tests::{Cli, Program, wait_for};
+use portcullis_tests::{Cli, Program, metric, wait_for};
 use serde_json::{Value, json};
 
 /// A deadline long enough that a responsive partner meets it even on a busy machine.
@@ -160,6 +160,26 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
     let screened = cli.run(&["screen", "--name=Ivan Petrov"]).ok().lines();
     assert!(screened.iter().all(|line| line["unchecked"][0].is_string()));
     assert_eq!(screened[1]["federated"]["outcome"], "hit");
+}
+
+#[test]
+fn a_dead_partner_moves_the_metrics_of_the_node_and_the_gateway() {
+    let site = site();
+    let _ncic = adapter(&site, "ncic", GENEROUS_MS, |_, _| (500, json!({})));
+    let gateway = gateway(&site, &["ncic"]);
+    assert_eq!(inspect(&site.playground.cli(), &["--name=Ann Lee"])["advice"], "ask-again");
+    let text = site.playground.http(1, "/metrics").1;
+    for (name, label) in [
+        ("portcullis_verdicts_total", "state=\"wait\""),
+        ("portcullis_verdicts_total", "state=\"ask-again\""),
+        ("portcullis_partial_answers_total", "missing=\"partners\""),
+        ("portcullis_partner_failures_total", "partner=\"ncic\""),
+    ] {
+        assert_eq!(metric(&text, name, &[label]), Some(1.0), "{name} {label}");
+    }
+    for name in ["queries_total", "query_failures_total", "unanswered_queries"] {
+        gateway.wait_metric("ncic", name, 1..);
+    }
 }
 
 #[test]

@@ -4,7 +4,11 @@ use std::process::Command;
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{CsvList, Playground, Sample, binary, query_named, samples, wait_for, wanted, workspace_root};
+use portcullis_tests::{
+    CsvList, Playground, PlaygroundOptions, Program, Sample, binary, get, metric, query_named, samples, wait_for,
+    wanted, workspace_root,
+};
+use serde_json::Value;
 
 const GROUPS: [&str; 4] = ["directory", "records-0", "records-1", "audit-0"];
 
@@ -95,6 +99,23 @@ fn the_reference_is_what_the_program_writes() {
         String::from_utf8_lossy(&written),
         "run: portcullis-node metrics >docs/reference/metrics.md"
     );
+}
+
+#[test]
+fn the_portal_serves_its_metrics_only_on_a_listener_of_their_own() {
+    let playground = Playground::start_with(PlaygroundOptions { nodes: 1, ..Default::default() });
+    let mut command = playground.command("portcullis");
+    command.args(["--output=json", "portal", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", "--playground"]);
+    let mut portal = Program::spawn(command.arg(playground.data_dir()), &playground.path("portal.log"));
+    let listening = portal.wait_for("the portal starts", Duration::from_secs(120), |output| {
+        output.lines().flat_map(serde_json::from_str::<Value>).find(|line| line["http"].is_string())
+    });
+    let [pages, http] = ["address", "http"].map(|field| listening[field].as_str().unwrap());
+    assert_eq!([get(pages, "/healthz").0, get(pages, "/metrics").0, get(http, "/lane").0], [200, 404, 404]);
+    let text = get(http, "/metrics").1;
+    for labels in [["\"healthz\"", "\"2xx\""], ["\"other\"", "\"4xx\""]] {
+        assert_eq!(metric(&text, "portcullis_portal_requests_total", &labels), Some(1.0), "{text}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

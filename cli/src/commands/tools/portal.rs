@@ -7,10 +7,11 @@ use std::time::Duration;
 use cli_base::error::CliError;
 use client::{Network, Tcp};
 use model::base::ids::check_code;
-use portal::Portal;
+use portal::{Monitor, Portal};
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
+use crate::commands::partners::gateway::listen;
 use crate::context::Globals;
 use crate::playground::layout::Dir;
 use crate::portal_setup::{IDLE_LOCK_SECONDS, Setup};
@@ -18,7 +19,7 @@ use crate::portal_setup::{IDLE_LOCK_SECONDS, Setup};
 const HELP: &str = r#"The portal stores nothing, so run as many as you need with the same certificate name and cookie key. It serves plain
 HTTP only on loopback or with --behind-proxy. On SIGTERM it lets requests finish. Probes: /healthz and /readyz.
 
-JSON, once it listens: {"url","address"}.
+JSON, once it listens: {"url","address","http"}; the last is null without --http.
 
 Examples:
   portcullis service portal --playground /tmp/demo --listen 127.0.0.1:0
@@ -87,12 +88,19 @@ pub struct Args {
     /// A folder of catalogues, such as de.json, that add languages or replace translations.
     #[arg(long, value_name = "DIR")]
     languages: Option<PathBuf>,
+    /// Where to serve /metrics, without authentication.
+    #[arg(long, value_name = "IP:PORT")]
+    http: Option<SocketAddr>,
+    /// Allow the unencrypted, unauthenticated metrics on a non-loopback address.
+    #[arg(long, requires = "http")]
+    http_beyond_loopback: bool,
 }
 
 #[derive(Serialize)]
 struct Listening {
     url: String,
     address: String,
+    http: Option<String>,
 }
 
 impl Args {
@@ -102,6 +110,10 @@ impl Args {
         if self.public_url.as_ref().is_some_and(|url| url.starts_with("https://") != is_secured) {
             let rule = "must be https:// with --https-certificate or --behind-proxy, and http:// without them";
             return Err(CliError::flag("--public-url", rule));
+        }
+        if self.http.is_some_and(|address| !address.ip().is_loopback()) && !self.http_beyond_loopback {
+            let rule = "is not a loopback address, and metrics are served in plaintext; add --http-beyond-loopback";
+            return Err(CliError::flag("--http", rule));
         }
         if self.listen.ip().is_loopback() {
             Ok(())
@@ -157,6 +169,10 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let url = args.public_url.unwrap_or_else(|| format!("{scheme}://{address}"));
     let mut settings = setup.settings(&url, args.oidc_providers.as_deref())?;
     (settings.behind_proxy, settings.idle_lock) = (args.behind_proxy, Duration::from_secs(args.idle_lock));
+    // A playground has one machine, and is not judged by its portals.
+    if args.playground.is_none() {
+        crate::discovery::announce(&settings.client);
+    }
     let mut portal = Portal::new(settings)?;
     if let Some(agency) = args.screening_agency {
         check_code("--screening-agency", &agency)?;
@@ -164,6 +180,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     }
     if let Some(folder) = &args.languages {
         portal = portal.with_languages(folder).map_err(|error| CliError::flag("--languages", error))?;
+    }
+    let (scrapes, http) = listen(args.http).await?;
+    if let Some(scrapes) = scrapes {
+        let monitor = Monitor::new().map_err(|error| CliError::Failed(error.to_string()))?;
+        portal = portal.with_monitor(monitor.clone());
+        tokio::spawn(monitor.serve(scrapes));
     }
 
     let on = |kind| signal(kind).map_err(|error| CliError::io("signals", error));
@@ -174,7 +196,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
             _ = terminate.recv() => {}
         }
     };
-    globals.output.show(&Listening { url, address }, |it| format!("The portal is at {}", it.url))?;
+    globals.output.show(&Listening { url, address, http }, |it| format!("The portal is at {}", it.url))?;
     Ok(portal.serve(listener, stop).await?)
 }
 
@@ -195,6 +217,9 @@ mod tests {
         let (https, url) = ("--https-certificate e --https-key f", "--public-url https://portal.example");
         assert!(is_allowed(format!("{cluster} {https} {url}")));
         assert!(is_allowed(format!("{cluster} --behind-proxy {url}")));
+        assert!(is_allowed(format!("{cluster} {https} {url} --http 127.0.0.1:7001")));
+        assert!(is_allowed(format!("{cluster} {https} {url} --http=0.0.0.0:7001 --http-beyond-loopback")));
+        assert!(!is_allowed(format!("{cluster} {https} {url} --http=0.0.0.0:7001")));
         assert!(!is_allowed(cluster.into()));
         assert!(!is_allowed(format!("{cluster} {url}")));
         assert!(!is_allowed(format!("{cluster} {https}")));

@@ -11,10 +11,12 @@ use proto::federation::FIELD_BYTES_MAX;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::answer::{Failure, fit, parse};
 use super::{Partner, WAIT_MS};
+use crate::state::State;
 
 /// The maximum number of concurrent comparisons. Each holds two photographs.
 const COMPARISONS_MAX: usize = 32;
@@ -28,7 +30,12 @@ struct Reply {
 }
 
 /// Serves a partner until `stop`. Unfinished tasks stay in the queue for the next gateway.
-pub async fn serve(client: Client, partner: Arc<Partner>, stop: CancellationToken) -> Result<(), ClientError> {
+pub async fn serve(
+    client: Client,
+    partner: Arc<Partner>,
+    state: Arc<State>,
+    stop: CancellationToken,
+) -> Result<(), ClientError> {
     let (mut running, mut open) = (JoinSet::new(), BTreeMap::<String, AbortHandle>::new());
     loop {
         while running.try_join_next().is_some() {}
@@ -40,15 +47,17 @@ pub async fn serve(client: Client, partner: Arc<Partner>, stop: CancellationToke
         let request = v1::TakeFaceTaskRequest { interface, skip, wait_ms: WAIT_MS };
         let Some(response) = stop.run_until_cancelled(client.take_face_task(request)).await else { return Ok(()) };
         if let Some(task) = response?.task {
-            open.insert(task.id.clone(), running.spawn(run_task(client.clone(), partner.clone(), task)));
+            open.insert(task.id.clone(), running.spawn(run_task(client.clone(), partner.clone(), state.clone(), task)));
         }
     }
 }
 
-async fn run_task(client: Client, partner: Arc<Partner>, task: v1::FaceTask) {
-    let answer = Some(compare(&partner, &task).await);
+async fn run_task(client: Client, partner: Arc<Partner>, state: Arc<State>, task: v1::FaceTask) {
+    let begun = Instant::now();
+    let answer = compare(&partner, &task).await;
+    state.queried(&answer.status, begun.elapsed());
     let (interface, request_id) = (partner.name.clone(), String::new());
-    let request = v1::AnswerFaceTaskRequest { request_id, interface, task: task.id.clone(), answer };
+    let request = v1::AnswerFaceTaskRequest { request_id, interface, task: task.id.clone(), answer: Some(answer) };
     if let Err(error) = client.answer_face_task(request).await {
         tracing::warn!(interface = partner.name, task = task.id, code = error.code, "a comparison was not stored");
     }

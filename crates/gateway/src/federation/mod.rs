@@ -14,11 +14,13 @@ use client::{Client, ClientError, ErrorKind, v1};
 use model::access::interface::FACE;
 use proto::federation::{TASKS_MAX, kind};
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use self::answer::Failure;
 pub(crate) use self::partner::Partner;
 use crate::https::Endpoint;
+use crate::state::State;
 
 /// The maximum number of concurrent queries, and likewise of confirmations, which stay open much longer.
 const CONCURRENT_MAX: usize = TASKS_MAX / 2;
@@ -32,11 +34,12 @@ pub async fn serve(
     client: Client,
     declaration: v1::Interface,
     endpoint: Endpoint,
+    state: Arc<State>,
     stop: CancellationToken,
 ) -> Result<(), ClientError> {
     let partner = Arc::new(Partner::new(&declaration, endpoint));
     if declaration.query.as_ref().is_some_and(|query| query.service == FACE) {
-        return faces::serve(client, partner, stop).await;
+        return faces::serve(client, partner, state, stop).await;
     }
     let (mut running, mut open) = (JoinSet::new(), BTreeMap::<String, tokio::task::AbortHandle>::new());
     loop {
@@ -54,13 +57,18 @@ pub async fn serve(
         };
         let Some(response) = stop.run_until_cancelled(client.take_partner_tasks(request)).await else { return Ok(()) };
         for task in response?.tasks {
-            open.insert(task.id.clone(), running.spawn(run_task(client.clone(), partner.clone(), task)));
+            open.insert(task.id.clone(), running.spawn(run_task(client.clone(), partner.clone(), state.clone(), task)));
         }
     }
 }
 
-async fn run_task(client: Client, partner: Arc<Partner>, task: v1::PartnerTask) {
+async fn run_task(client: Client, partner: Arc<Partner>, state: Arc<State>, task: v1::PartnerTask) {
+    let begun = Instant::now();
     let Some(answer) = partner.answer(&task).await else { return };
+    // A confirmation waits for a person, and follows only from a hit.
+    if task.kind != kind::CONFIRMATION {
+        state.queried(&answer.status, begun.elapsed());
+    }
     let post = |answer| {
         client.answer_partner_task(v1::AnswerPartnerTaskRequest {
             request_id: client.new_request_id().to_string(),

@@ -173,6 +173,8 @@ impl NoRecordDataHere for v1::PlanRecoveryResponse {}
 impl NoRecordDataHere for v1::ApplyRecoveryResponse {}
 impl NoRecordDataHere for v1::ReportResponse {}
 impl NoRecordDataHere for v1::OverviewResponse {}
+impl NoRecordDataHere for v1::RunningPartsResponse {}
+impl NoRecordDataHere for v1::AnnouncePartResponse {}
 impl NoRecordDataHere for v1::SelfTestResponse {}
 impl NoRecordDataHere for v1::NodeEventsResponse {}
 impl NoRecordDataHere for v1::WorkState {}
@@ -188,6 +190,11 @@ impl<T> Released<T> {
         T: NoRecordData,
     {
         Self::of(body)
+    }
+
+    #[doc(hidden)]
+    pub fn body(&self) -> &T {
+        &self.0
     }
 
     #[doc(hidden)]

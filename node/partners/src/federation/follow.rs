@@ -53,10 +53,16 @@ impl FederationService {
             term("outcome", &result.outcome),
         ]);
         payload.terms.extend(flags.to_terms());
+        // A client that has seen every partner's answer has had the final verdict before.
+        let is_final = !result.pending && (request.seen as usize) < result.partners.len();
+        let first = ticket.local.first().filter(|_| ticket.is_inspection && is_final);
         let body =
             message::FollowPartnersResponse { verdict: Some(verdict), travellers, partners: Some(result), audit: None };
-        self.requests
-            .release(admitted, Unreleased::new(body, None, admitted.event(EventKind::FederatedView), payload))
-            .await
+        let unreleased = Unreleased::new(body, None, admitted.event(EventKind::FederatedView), payload);
+        let released = self.requests.release(admitted, unreleased).await?;
+        if let Some((first, verdict)) = first.zip(released.body().verdict.as_ref()) {
+            self.inspector.count_followed(admitted, &first.state, verdict);
+        }
+        Ok(released)
     }
 }

@@ -41,7 +41,11 @@ pub async fn check(cx: Cx) -> Reply {
         Err(error) => return cx.page_with_error(template, View { lines, roster: None, checked: None }, error),
     };
     let roster = Some(roster::of(&party, cx.form(), cx.now()));
-    match inspect(&cx, party).await {
+    let checked = inspect(&cx, party).await;
+    if let Some(monitor) = &cx.portal.monitor {
+        monitor.checked(checked.as_ref().err().map(Error::status));
+    }
+    match checked {
         Ok(checked) => cx.page(template, View { lines, roster, checked: Some(checked) }),
         Err(error) => cx.page_with_error(template, View { lines, roster, checked: None }, error),
     }

@@ -1,6 +1,8 @@
 //! A node's metrics registry. Labels name calls, codes and groups, and never hold personal data.
 
 mod cluster;
+mod heard_parts;
+mod lanes;
 #[doc(hidden)]
 pub mod manifests;
 mod record_index;
@@ -29,6 +31,8 @@ pub use crate::screening::index_metrics::SearchMetrics;
 use crate::services::monitoring::manifests::ManifestWork;
 pub use cluster::ClusterMetrics;
 #[doc(hidden)]
+pub use heard_parts::HeardParts;
+#[doc(hidden)]
 pub use record_index::RecordIndexMetrics;
 #[doc(hidden)]
 pub use self_test::SelfTestMetrics;
@@ -40,7 +44,8 @@ const REFERENCE_HEAD: &str = "\
 
 Written by `portcullis-node metrics`. A node serves them on `/metrics`; `group` is `directory`, `records-N` or `audit-N`. A counter with
 labels appears with its first event, and those of backups only with `--backup-dir`. What to watch is in the
-[operator guide](../operate/running-nodes.md#metrics).
+[operator guide](../operate/running-nodes.md#metrics). A counter has at most 1,024 values of `port` and 64 of `partner`; further ones
+are `other`. The [portal](../operate/running-nodes.md#portal-metrics) and the [gateway](../integrate/gateway.md#monitoring) have their own metrics.
 ";
 
 /// All metrics of a node.
@@ -77,6 +82,7 @@ pub struct Metrics {
     #[doc(hidden)]
     pub record_index: RecordIndexMetrics,
     pub(crate) scans: scans::ScanMetrics,
+    pub(crate) lanes: lanes::LaneMetrics,
     #[doc(hidden)]
     pub trust: TrustMetrics,
     #[doc(hidden)]
@@ -141,6 +147,7 @@ impl Metrics {
             )?,
             record_index: RecordIndexMetrics::new(&registry)?,
             scans: scans::ScanMetrics::new(&registry)?,
+            lanes: lanes::LaneMetrics::new(&registry)?,
             trust: TrustMetrics::new(&registry)?,
             self_test: SelfTestMetrics::new(&registry)?,
             looks_back: registry

@@ -41,6 +41,16 @@ pub struct Ticket {
     /// For each traveller, the chip's machine-readable zone if it differs from the printed one, as in [`Consultation`].
     #[prost(string, repeated, tag = "6")]
     pub chip_zones: Vec<String>,
+    /// False for a `screen`.
+    #[prost(bool, tag = "7")]
+    pub is_inspection: bool,
+}
+
+/// What a client's `Follow` calls ask partners about. The fields are those of [`Ticket`].
+pub(crate) struct FollowedQuery {
+    pub request: message::AskPartnersRequest,
+    pub chip_zones: Vec<String>,
+    pub is_inspection: bool,
 }
 
 /// Whether the request has anything to ask partners about. They are not asked about flights, vessels' names or RFID
@@ -118,8 +128,7 @@ impl Consultations {
         &self,
         admitted: &Admitted,
         as_of: &mut message::AsOf,
-        request: message::AskPartnersRequest,
-        chip_zones: Vec<String>,
+        FollowedQuery { request, chip_zones, is_inspection }: FollowedQuery,
         local: &PartyFindings,
         flags: &Flags,
     ) {
@@ -135,6 +144,7 @@ impl Consultations {
             request: Some(request),
             local: [party].into_iter().chain(travellers).collect(),
             chip_zones,
+            is_inspection,
         };
         // If the token cannot be made, the client cannot follow up. That is safe, because a verdict with a pending
         // partner is not GO.

@@ -171,7 +171,13 @@ impl Dispositions {
             flagged
         });
         let admitted = flagged.as_deref().unwrap_or(admitted);
-        let response = |decision: &AnnexedDecision| response(decision, warnings.clone());
+        // Called once the decision is durable.
+        let response = |decision: &AnnexedDecision| {
+            for (_, crossing) in &decision.crossings {
+                self.requests.metrics.lanes.decided(&crossing.port, crossing.decided());
+            }
+            response(decision, warnings.clone())
+        };
         let (first, reach) = (RecordId::of_request(id), self.shards.reach(admitted, LANE_WAIT * 2)?);
         let is_down = reach.routing.holder(first.slot()).is_ok_and(|share| reach.missing.contains(&share.id()));
         // A final decision from secondary is deferred while any group is down, because its referral may still await

@@ -17,6 +17,7 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Gate, PRIMARY};
 use crate::runtime::error::ApiError;
 use crate::screening::query::Rules;
+use crate::services::partners::follow::FollowedQuery;
 use crate::services::primary::advice::RecentAdvice;
 use crate::services::primary::advised::EntryFacts;
 use crate::services::primary::against::RecentParties;
@@ -141,8 +142,9 @@ impl Inspector {
             answer_of(admitted.request, party, report, &instructions, &payload);
         payload.terms.extend(terms);
         if flags.has(Flag::PartnerPending) {
-            let (query, zones) = (partner_query(&request), chip_zones(party));
-            self.checks.partners.consultations.offer_follow(admitted, &mut as_of, query, zones, &local, &flags);
+            let query =
+                FollowedQuery { request: partner_query(&request), chip_zones: chip_zones(party), is_inspection: true };
+            self.checks.partners.consultations.offer_follow(admitted, &mut as_of, query, &local, &flags);
         }
         if let Some(verdict) = &body.verdict {
             self.advice.remember(admitted.request, verdict, body.travellers.iter().flat_map(|it| &it.verdict));
@@ -150,7 +152,13 @@ impl Inspector {
         let unreleased = Unreleased::new(body, Some(as_of), header, payload);
         let released = self.requests.release_with(admitted, unreleased, &shown).await?;
         self.checks.lookouts.after_release(admitted, &answered.hits);
+        self.requests.metrics.lanes.inspected(&admitted.caller.port, released.body());
         Ok(released)
+    }
+
+    /// Counts the verdict that an inspection has once no partner is pending. `first` is its state without partners.
+    pub fn count_followed(&self, admitted: &Admitted, first: &str, verdict: &message::Verdict) {
+        self.requests.metrics.lanes.followed(&admitted.caller.port, first, verdict);
     }
 
     /// Completes the audit event with what the officer will see, and with the checks that must be repeated.

@@ -22,6 +22,8 @@ use crate::services::requests::{
 
 /// Added to a request's deadline, so that a write can itself report that its outcome is unknown.
 const GRACE: Duration = Duration::from_millis(15);
+/// The calls that start a session.
+const SIGN_INS: [&str; 3] = ["session_log_on", "passkey_log_on", "sso_log_on"];
 
 /// An authorised request whose handler may run.
 struct Serving<'a> {
@@ -97,7 +99,10 @@ impl Requests {
         let call = counted.call;
         let permit_guard = match self.admission.enter(call.need, &admitted).instrument(debug_span!("admission")).await {
             Ok(permit_guard) => permit_guard,
-            Err(error) => return Err(counted.failed(Box::pin(self.refused(call, &admitted, error)).await)),
+            Err(error) => {
+                self.count_sign_in(call, &admitted, Some(&error));
+                return Err(counted.failed(Box::pin(self.refused(call, &admitted, error)).await));
+            }
         };
         admitted.hold(&permit_guard);
         let pads_latency = self.gate.authority().is_some()
@@ -135,6 +140,12 @@ impl Requests {
         match timeout_at(deadline, checks).await.unwrap_or(Err(ApiError::Deadline)) {
             Ok(()) => Ok(serving),
             Err(error) => Err(serving.fail(error).await),
+        }
+    }
+
+    fn count_sign_in(&self, call: Call, admitted: &Admitted, error: Option<&ApiError>) {
+        if SIGN_INS.contains(&call.name) {
+            self.metrics.lanes.signed_in(&admitted.caller.port, error);
         }
     }
 }
@@ -181,6 +192,7 @@ impl Limit {
 impl<'a> Serving<'a> {
     fn succeed(mut self: Box<Self>) -> BoxFuture<'a, ()> {
         self.attempt.ended = true;
+        self.attempt.service.count_sign_in(self.attempt.call, &self.attempt.admitted, None);
         Box::pin(async move {
             if let Some(HeldPermit { permit_guard, ticks_from }) = self.permit {
                 if self.counted.call.need.is_query() && !self.counted.call.is_about_faces() {
@@ -199,6 +211,7 @@ impl<'a> Serving<'a> {
         Box::pin(async move {
             let Self { attempt, limit, permit, counted } = *self;
             let error = attempt.service.refused(attempt.call, &attempt.admitted, error).instrument(limit.span).await;
+            attempt.service.count_sign_in(attempt.call, &attempt.admitted, Some(&error));
             next_tick(permit.and_then(|permit| permit.ticks_from)).await;
             counted.failed(error)
         })

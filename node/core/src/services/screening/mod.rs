@@ -36,6 +36,7 @@ use crate::screening::query::Rules;
 use crate::services::documents::DocumentLookup;
 use crate::services::monitoring::Metrics;
 use crate::services::partners::consult::Consultations;
+use crate::services::partners::follow::FollowedQuery;
 use crate::services::primary::checks::documents::{DocumentCheck, QueryDocuments};
 use crate::services::reading::RecordReader;
 use crate::services::requests::shown::Fetched;
@@ -185,7 +186,8 @@ impl ScreeningService {
         };
         if let Some(for_partners) = for_partners.filter(|_| kind == SCREEN.kind && as_of.partners.is_some()) {
             let local = PartyFindings { party: screened.findings(&hits), travellers: Vec::new() };
-            self.consultations.offer_follow(admitted, &mut as_of, for_partners, Vec::new(), &local, &screened.flags);
+            let query = FollowedQuery { request: for_partners, chip_zones: Vec::new(), is_inspection: false };
+            self.consultations.offer_follow(admitted, &mut as_of, query, &local, &screened.flags);
         }
         let (results, policies, reported) = (results(&hits), Some(policy_version), &screened.standing);
         let mut payload = EventPayload {

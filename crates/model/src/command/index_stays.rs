@@ -34,8 +34,8 @@ pub struct IndexStays {
     pub completes: SlotSet,
 }
 
-/// Refused as a whole if the group cannot write one of the slots. Skips an I-94 that has changed since the scan, because
-/// every new version has the token.
+/// Refused as a whole if the group cannot write one of the slots. Skips an I-94 that has changed since the scan. The
+/// leader scans it again before it completes the slot.
 pub fn decide(view: &dyn View, context: Context, IndexStays { missing, completes }: &IndexStays) -> Read<Effects> {
     if missing.len() > STAYS_MAX {
         return Ok(Effects::refused(RefusalCode::Invalid, format!("missing: at most {STAYS_MAX} are allowed")));

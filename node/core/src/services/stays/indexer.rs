@@ -70,6 +70,8 @@ impl StayIndexer {
             for share in shares.unwrap_or_default() {
                 let group = share.group();
                 if !group.leads() || !group.machine().level().has(Feature::PapersByHolder) {
+                    // Before this node leads again, the group may be recovered from a backup that lacks the tokens.
+                    all.remove(&share.id());
                     continue;
                 }
                 match Box::pin(self.step(&share, all.entry(share.id()).or_default())).await {
@@ -120,7 +122,12 @@ impl StayIndexer {
             }
         }
         if !missing.is_empty() {
+            let count = missing.len();
             self.propose(share, IndexStays { missing, completes: SlotSet::default() }).await?;
+            tracing::debug!(group = %share.id(), count, "old I-94s were indexed");
+            // Read the page again. The command skips an I-94 that has changed since the scan, and a version that only
+            // places or releases a hold keeps the old tokens.
+            return Ok(true);
         }
         // A slot counts as complete only after its pointers are stored. Empty slots are not worth a log entry.
         if !ids.is_empty() {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use model::base::ids::GroupId;
 use model::base::limits::FOUNDERS_MAX;
+use model::cluster::level::Level;
 use raft::groups::Timings;
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +12,7 @@ use crate::family::{self, Family};
 use crate::fault::{self, Fault, Kind};
 use crate::rng::Rng;
 use crate::sharding::{self, Sharding};
+use crate::topics::papers;
 
 /// What a run is made of. The same world gives the same run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,7 +62,7 @@ pub struct World {
     /// during the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub further_ports: Vec<u64>,
-    /// Whether nodes start with the oldest software version, and are upgraded.
+    /// Whether nodes start with an old software version ([`Self::first_level`]), and are upgraded.
     #[serde(default)]
     pub upgraded: bool,
     /// Whether its first two nodes keep backups; in a sharded world, all of them.
@@ -334,6 +336,15 @@ impl World {
         self.topic.iter().chain(&self.further_topics).any(|topic| topic == name)
     }
 
+    /// The feature level of the software version that its founders start with.
+    pub fn first_level(&self) -> Level {
+        match self.upgraded {
+            true if papers::is_in(self) => papers::OLD_LEVEL,
+            true => Level::FIRST,
+            false => Level::NEWEST,
+        }
+    }
+
     /// The nodes whose addresses clients and faults may use from the start: the founders, and those that join by a token.
     pub fn nodes_at_start(&self) -> u64 {
         let joiner = |fault: &Fault| if let Kind::Join { node } = fault.kind { node } else { 0 };
@@ -492,7 +503,7 @@ impl fmt::Display for World {
             writeln!(f, "  a carrier announces passengers")?;
         }
         if self.upgraded {
-            writeln!(f, "  its nodes begin with the oldest software version")?;
+            writeln!(f, "  its nodes begin with the software version of level {}", self.first_level())?;
         }
         if self.outside || self.passwords {
             writeln!(

@@ -445,7 +445,7 @@ impl Driver {
             joins,
             stopping: false,
             gave_up: false,
-            level: if self.world.upgraded && id <= self.world.nodes { Level::FIRST } else { Level::NEWEST },
+            level: if id <= self.world.nodes { self.world.first_level() } else { Level::NEWEST },
             was_full: false,
             cut_by_crash: false,
             disturbed_ms: 0,

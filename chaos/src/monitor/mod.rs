@@ -358,6 +358,7 @@ impl Monitor {
                         seen.root_register = register;
                     }
                 }
+                Some(0x9b) => seen.note_stay_index(value, now),
                 _ => seen.tombstone(group, key, now),
             }
         }

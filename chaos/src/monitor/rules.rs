@@ -9,6 +9,7 @@ use model::command::envelope::Envelope;
 use model::records::record::{RecordKind, StoredRecord};
 use model::screening::overrides::StoredOverride;
 use model::screening::policy::Policies;
+use model::storage::stay_index::StayIndex;
 use raft::storage::{Batch, Op, keys};
 use raft::{Position, StoredEntry, StoredPayload};
 
@@ -174,6 +175,13 @@ impl Seen {
         if *known != policies {
             let what = format!("version {} of the policies differs on node {node}", policies.version);
             self.violated("SameState", now, what);
+        }
+    }
+
+    pub(super) fn note_stay_index(&mut self, value: &[u8], now: u64) {
+        let Ok(StayIndex { complete }) = codec::decode::<StayIndex>(value) else { return };
+        for slot in complete.iter() {
+            self.stays_indexed.entry(slot).or_insert(now);
         }
     }
 

@@ -85,6 +85,8 @@ pub struct Seen {
     pub stored: BTreeMap<(RecordId, u64), StoredRecord>,
     /// The records that were purged.
     pub purges: BTreeMap<RecordId, SeenPurge>,
+    /// By slot, when a group first recorded that all its I-94s have the token for other spellings.
+    pub stays_indexed: BTreeMap<SlotId, u64>,
     /// The data encryption keys by id, as wrapped by the newest root key.
     pub data_keys: BTreeMap<u32, DataKey>,
     /// The directory's latest register of root keys.

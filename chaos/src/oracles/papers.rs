@@ -5,17 +5,26 @@
 //!
 //! A revocation must have reached a core node if it was acknowledged longer ago than the maximum staleness. A port may be
 //! offline, so it counts as knowing the revocation only if one of its own answers showed it at least that long ago.
+//!
+//! I-94s of the previous release: the indexing of each one's slot ends after the feature level is raised. From then on
+//! its overstay is shown under a new passport and another spelling, or the answer has a gap.
+
+use model::records::case::{self, CaseKey};
+use model::records::record::{RecordHeader, RecordKind, StoredRecord};
 
 use super::complete::known_before_ms;
 use super::{Case, Findings};
-use crate::history::{Answer, Operation};
+use crate::history::{Answer, Call, Operation};
 use crate::topics::papers::{
-    ENTER, GAP, INSPECT, OVERSTAY_FOUND, OVERSTAYER, REFERRED, REFERRED_WITH_A_GAP, REISSUED, REVOKED, SUPERSEDED,
-    TWINS, call, is_in,
+    ENTER, GAP, INSPECT, OLD_STAY_FOUND, OLD_STAYS, OVERSTAY_FOUND, OVERSTAYER, REFERRED, REFERRED_WITH_A_GAP,
+    REISSUED, REVOKED, SUPERSEDED, TWINS, call, is_in,
 };
+use crate::workload::operator::Order;
 
 const VISA_REVOKED: &str = "visa-revoked";
 const OPEN_OVERSTAY: &str = "open-overstay";
+/// The time for indexing after the feature level is raised. A run that recovers and ends sooner is not judged on it.
+const INDEXING_MS: u64 = 15_000;
 
 /// An inspection that was answered.
 struct Inspection<'a> {
@@ -47,16 +56,63 @@ fn inspections<'a>(case: &'a Case<'_>, name: &str) -> Vec<Inspection<'a>> {
     all
 }
 
+/// When a call was first acknowledged, if ever.
+fn acknowledged_ms(case: &Case<'_>, wanted: &Call) -> u64 {
+    case.operations.iter().filter(|it| it.call == *wanted).find_map(answered).map_or(u64::MAX, |(at_ms, _)| at_ms)
+}
+
 /// When a holder's record was acknowledged, if ever.
 fn entered_ms(case: &Case<'_>, name: &str) -> u64 {
-    let wanted = call(ENTER, name);
-    case.operations.iter().filter(|it| it.call == wanted).find_map(answered).map_or(u64::MAX, |(at_ms, _)| at_ms)
+    acknowledged_ms(case, &call(ENTER, name))
+}
+
+fn holder_of(case: &Case<'_>, record: &StoredRecord) -> Option<case::Person> {
+    if record.header.kind != RecordKind::I94 {
+        return None;
+    }
+    case.opened::<case::Case>(record)?.people.into_iter().next()
+}
+
+/// The header that indexing gives an I-94 of the previous release. None for any other record.
+pub(super) fn indexed_header(case: &Case<'_>, record: &StoredRecord) -> Option<RecordHeader> {
+    let token = case.keyring.case(&CaseKey::traveller(&holder_of(case, record)?.family_way()?));
+    let mut header = record.header.clone();
+    let at = header.tokens.binary_search(&token).err()?;
+    header.tokens.insert(at, token);
+    Some(header)
+}
+
+fn judge_old_stays(case: &Case<'_>) -> Findings {
+    let (run, mut found, now) = (case.run, Findings::new(), case.run.trace.now_ms());
+    let raised_ms = acknowledged_ms(case, &Call::Operate { what: format!("{:?}", Order::RaiseLevel) });
+    for ((id, _), seen) in case.seen.unpurged().filter(|(_, seen)| indexed_header(case, &seen.record).is_some()) {
+        let Some(&indexed_ms) = case.seen.stays_indexed.get(&id.slot()) else {
+            if run.closed && raised_ms.saturating_add(INDEXING_MS) < now {
+                found.push((now, format!("I-94 {id} is not indexed, though the level was raised at {raised_ms} ms")));
+            }
+            continue;
+        };
+        let holder = holder_of(case, &seen.record).unwrap_or_default();
+        let Some((_, name)) = OLD_STAYS.into_iter().find(|(stored, _)| *stored == holder.name) else { continue };
+        for inspection in inspections(case, name).iter().filter(|it| indexed_ms < it.known_ms && !it.has(GAP)) {
+            if inspection.has(OPEN_OVERSTAY) {
+                run.trace.mark(OLD_STAY_FOUND);
+            } else {
+                let Inspection { node, ended_ms, words, .. } = inspection;
+                found.push((*ended_ms, format!("node {node} missed the indexed I-94 {id} of {name}: {words:?}")));
+            }
+        }
+    }
+    found
 }
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (run, mut found) = (case.run, Findings::new());
     if !is_in(&run.world) {
         return found;
+    }
+    if run.world.upgraded {
+        return judge_old_stays(case);
     }
     let mut wrong = |inspection: &Inspection<'_>, name: &str, what: &str| {
         found

@@ -13,6 +13,7 @@ use model::keys::root_key::ROOT_KEY_FIRST;
 use model::keys::seal::Scope;
 
 use super::available::SKEW_MS;
+use super::papers::indexed_header;
 use super::{Case, Findings};
 use crate::clock::EPOCH_MS;
 use crate::fault::Kind;
@@ -25,7 +26,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     for ((id, number), first) in case.seen.versions.iter().chain(&case.seen.other_records) {
         let Some(last) = case.seen.stored.get(&(*id, *number)) else { continue };
         let header = &first.record.header;
-        if *header != last.header {
+        if *header != last.header && indexed_header(case, &first.record).as_ref() != Some(&last.header) {
             found.push((now, format!("version {number} of {id} has a changed header")));
             continue;
         }

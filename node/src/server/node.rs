@@ -168,7 +168,7 @@ impl Node {
         let (clock, entropy) = (env.clock.clone(), env.entropy.clone());
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
         refuse_other_root_keys(&keys)?;
-        let records = Records::new(keys.clone());
+        let records = Records::new(keys.clone()).supporting(config.level);
         let archiving = options.archiving;
         let archive = options.archive.clone().map(|vault| {
             let objects = Objects::new(vault, options.archive_copy.clone(), &config.keyring);

@@ -29,6 +29,7 @@ use model::audit::leaf::Leaf;
 use model::base::codec::{self, Stored};
 use model::base::ids::{AgencyId, GroupId, OverrideId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
 use model::base::time::UnixMillis;
+use model::cluster::level::Level;
 use model::identity::number::NumberKey;
 use model::keys::data_key::{Bucket, event_may_be_destroyed};
 use model::keys::seal::{AES_256_GCM, Scope, SealError, Sealed};
@@ -84,6 +85,8 @@ use message_of;
 #[derive(Clone)]
 pub struct Records {
     keys: Keys,
+    /// The highest feature level that this node supports.
+    supported: Level,
 }
 
 /// The header fields of a new version that are not derived from its body.
@@ -133,7 +136,13 @@ impl Heading {
 
 impl Records {
     pub fn new(keys: Keys) -> Self {
-        Self { keys }
+        Self { keys, supported: Level::NEWEST }
+    }
+
+    /// For a node that acts like the release whose highest feature level is `supported`.
+    #[doc(hidden)]
+    pub fn supporting(self, supported: Level) -> Self {
+        Self { supported, ..self }
     }
 
     pub fn keys(&self) -> &Keys {

@@ -1,5 +1,6 @@
 //! Lanes still find a used visa, an overstay and the days left of a stay, and a referral for a forged chip can still be
-//! decided, while the records' slots move and after a restore.
+//! decided, while the records' slots move and after a restore. Overstays of the previous release are found through
+//! pointers after an upgrade.
 
 use std::time::Duration;
 
@@ -7,8 +8,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use emrtd::specimen::{Authority, Forgery, ZONE};
 use model::base::ids::{GroupId, RecordId};
+use model::cluster::level::Level;
 use model::cluster::slots::SlotSet;
 use model::screening::verdict::Flag;
+use model::storage::tables::POINTERS;
 use portcullis_node::cut::Cuts;
 use proto::v1;
 
@@ -76,6 +79,13 @@ impl<'a> Lane<'a> {
             assert!(!is_go(zoe), "node {}: {zoe}", self.node);
         }
         has_visa && has_overstay && has_days
+    }
+
+    /// Whether its node may use the pointers of every group.
+    fn is_covered(&self) -> bool {
+        let groups = self.officer.0.node(self.node).groups();
+        let routing = groups.routing().unwrap();
+        groups.covered_by_pointers(&routing, 0, Duration::from_secs(4)).len() == routing.shares().count()
     }
 
     /// Examines a traveller with a forged chip, and returns the decision that refers them.
@@ -189,12 +199,7 @@ fn with_pointers_no_lane_clears_a_used_visa_or_an_overstay_during_a_split_or_onc
     cluster.rebalance(v1::RebalanceRequest { require_issuer_record: Some(true), ..Default::default() });
     let lanes = [1, 4, PORT].map(|node| Lane { is_strict: true, ..Lane::at(&cluster, node) });
     let [core, _, port] = &lanes;
-    let is_covered = |lane: &Lane| {
-        let groups = cluster.node(lane.node).groups();
-        let routing = groups.routing().unwrap();
-        groups.covered_by_pointers(&routing, 0, Duration::from_secs(4)).len() == routing.shares().count()
-    };
-    eventually(|| is_covered(port).then_some(()));
+    eventually(|| port.is_covered().then_some(()));
     let mut ids = record_party(&cluster, &lanes);
     let referral = port.refer(&port.catch_forgery("Ivo Brandt"));
     ids.push(referral.clone());
@@ -204,7 +209,7 @@ fn with_pointers_no_lane_clears_a_used_visa_or_an_overstay_during_a_split_or_onc
     examine_until(&lanes, is_done);
     // The split takes only some of the party's slots.
     core.officer.call("Slots/Move", json!({"to": NEW.to_string(), "slots": slots_of(&ids).to_string(), "rate": 100}));
-    examine_until(&lanes, || is_done() && is_covered(port));
+    examine_until(&lanes, || is_done() && port.is_covered());
     port.refuse_in_secondary(&referral);
 }
 
@@ -224,4 +229,42 @@ fn a_restored_cluster_finds_a_used_visa_an_overstay_and_the_days_left_and_decide
     let lane = Lane { is_strict: true, ..Lane::at(&cluster, restored) };
     eventually(|| lane.finds_all().then_some(()));
     lane.refuse_in_secondary(&referral);
+}
+
+/// The number of pointers to a record, in a cluster whose node 1 has every group.
+fn pointers_to(cluster: &Cluster, id: RecordId) -> usize {
+    let groups = cluster.node(1).groups();
+    cluster.run(1, async |_| groups.linearize(DEADLINE).await.map(drop).unwrap());
+    let rows = groups.records().flat_map(|group| {
+        group.read(|state| POINTERS.scan(state.0).keys(usize::MAX, |pointer| pointer.place.id)).unwrap()
+    });
+    rows.filter(|record| *record == id).count()
+}
+
+#[test]
+fn with_pointers_an_overstay_of_the_previous_release_is_found_under_another_spelling_after_the_upgrade() {
+    let mut cluster = Cluster::at_level(Level::NATIONAL).behind_a_port();
+    let (holder, respelt) = (national("Günther Farnelebeck", "CHE"), national("GUENTHER PAUL FARNELEBECK", "CHE"));
+    let id = User::of(&cluster, "ann", "CBP").paper(&holder, "B2", "2020-01-10", "2020-03-01");
+    let id: RecordId = id.as_str().unwrap().parse().unwrap();
+    (cluster.level, cluster.options.groups_without_pointers) = (Level::NEWEST, 0);
+    cluster.power_cut();
+    cluster.power_on();
+
+    let port = Lane::at(&cluster, cluster.serving(1));
+    // None until the port has a complete answer, and can use pointers for it.
+    let has_overstay = |traveller: &Value| {
+        let answer = port.try_call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller]})).ok()?;
+        let is_complete = answer["travellers"][0]["stay"]["incomplete"] != true;
+        (is_complete && port.is_covered()).then(|| has_reason(&answer, "open-overstay"))
+    };
+    eventually(|| has_overstay(&holder).filter(|found| *found));
+    assert!(!eventually(|| has_overstay(&respelt)), "the I-94 already has the token");
+    let earlier = eventually(|| Some(pointers_to(&cluster, id)).filter(|count| *count > 0));
+
+    // The backfill of pointers is over, and the indexing makes no new version, so it must store the pointer itself.
+    eventually(|| port.try_call("Upgrades/Raise", json!({"level": Level::NEWEST.0})).ok());
+    eventually(|| (pointers_to(&cluster, id) == earlier + 1).then_some(()));
+    eventually(|| has_overstay(&respelt).filter(|found| *found));
+    assert_eq!(port.officer.get(&json!(id.to_string()))["version"], 1);
 }

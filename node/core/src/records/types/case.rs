@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::base::ids::Token;
+use model::cluster::feature::Feature;
 use model::records::case::{Case, CaseFile, CaseKey, Person};
 use model::records::record::{Draft, RecordHeader, RecordKind};
 use proto::convert::cases::person_to;
@@ -43,7 +44,15 @@ impl RecordType for Case {
     }
 
     fn tokens(&self, records: &Records) -> Vec<Token> {
-        Vec::from_iter(self.keys().iter().map(|key| records.case_token(key)).collect::<BTreeSet<_>>())
+        let mut tokens = BTreeSet::from_iter(self.keys().iter().map(|key| records.case_token(key)));
+        // Earlier releases lack the token for other spellings. The level cannot be raised while such a node runs, so
+        // the scan that follows the raise finds all of its I-94s.
+        if !records.supported.has(Feature::PapersByHolder) {
+            for way in self.people.iter().filter_map(Person::family_way) {
+                tokens.remove(&records.case_token(&CaseKey::traveller(&way)));
+            }
+        }
+        Vec::from_iter(tokens)
     }
 
     /// What every reader sees. The service adds the parts that depend on the reader.

@@ -13,6 +13,9 @@ use super::people::Person;
 
 pub static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| DescriptorPool::decode(proto::v1::DESCRIPTORS).unwrap());
 
+/// The calls that read their node's own copies, which may follow a write by a moment.
+const LOCAL_READS: [&str; 4] = ["Primary/Inspect", "Primary/Examine", "Screening/Screen", "Entities/Screen"];
+
 impl Cluster {
     /// A call to one node by a user of CBP without a session.
     pub fn call_at(&self, node: usize, user: &str, call: &str, request: Value) -> Result<Value, String> {
@@ -20,8 +23,13 @@ impl Cluster {
         self.call_json(channel.clone(), &Person::new(&channel, user), call, request)
     }
 
-    /// Calls `Service/Method`, with a new request id unless it has one. An error is its code and its text.
+    /// Calls `Service/Method`, with a new request id unless it has one. An error is its code and its text. In a
+    /// cluster without faults, a screening or an inspection sees all earlier writes.
     pub fn call_json(&self, channel: Channel, who: &Person, call: &str, mut request: Value) -> Result<Value, String> {
+        // A linearizable query must see them without help.
+        if LOCAL_READS.contains(&call) && request["freshness"] != "linearizable" {
+            self.await_copies();
+        }
         let (service, method) = call.split_once('/').unwrap();
         let service = POOL.get_service_by_name(&format!("portcullis.v1.{service}")).unwrap();
         let method = service.methods().find(|it| it.name() == method).unwrap();

@@ -37,6 +37,7 @@ static SHARED_ENV: LazyLock<Env> = LazyLock::new(|| Env::in_memory(Arc::new(Memo
 mod alone;
 pub mod certified;
 mod json;
+mod lag;
 mod partition;
 pub mod people;
 mod restored;

@@ -94,8 +94,11 @@ keyService:
 singleSignOn:
   # The entries of the providers file (docs/operate/portal.md).
   providers: []
-  # A secret with the files that the entries name, in the release's namespace and in the portal's.
+  # A secret with the files that the entries name, in the portal's namespace. The one of that name in the release's namespace needs
+  # only the accounts files and the CAs.
   secret: ""
+  # The file in that secret with the providers' CAs, if they are not public ones.
+  caFile: ""
   # The providers' addresses.
   cidrs: []
   port: 443

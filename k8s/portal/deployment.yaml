@@ -30,6 +30,8 @@ spec:
             - --endpoints=$(ENDPOINTS)
             - --public-url=$(PUBLIC_URL)
             - --listen=0.0.0.0:8443
+            - --http=0.0.0.0:7001
+            - --http-beyond-loopback
             - --https-certificate=/secrets/https/tls.crt
             - --https-key=/secrets/https/tls.key
             - --cookie-key-file=/secrets/cookie/cookie.key
@@ -38,7 +40,7 @@ spec:
             - --tls-ca=/trust/ca.pem
             - --tls-crl=/trust/revoked.pem
           envFrom: [{configMapRef: {name: portal}}]
-          ports: [{name: https, containerPort: 8443}]
+          ports: [{name: https, containerPort: 8443}, {name: http, containerPort: 7001}]
           livenessProbe: {httpGet: {path: /healthz, port: https, scheme: HTTPS}, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: https, scheme: HTTPS}, periodSeconds: 5, timeoutSeconds: 5}
           # Keeps serving until the load balancer has dropped this pod.

@@ -16,6 +16,9 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - ports: [{port: 8443}]
+    - ports: [{port: 7001}]
+      from:
+        - namespaceSelector: {matchLabels: {portcullis/monitoring: "true"}}
   egress:
     - ports: [{port: 7000}]
       to:

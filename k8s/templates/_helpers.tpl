@@ -109,3 +109,104 @@
     {{- $_ := set $at $step $op.value -}}
   {{- end -}}
 {{- end -}}
+
+{{/* The parts that are on, as JSON. Their defaults depend on `administrators`. `issues` says that the controller writes certificates. */}}
+{{- define "portcullis.parts" -}}
+  {{- $values := .Values -}}
+  {{- $founds := not (empty $values.administrators) -}}
+  {{- $controller := dig "enabled" $founds $values.controller -}}
+  {{- toJson (dict
+        "founds" $founds
+        "controller" $controller
+        "issues" (and $controller (or $founds (not (empty $values.controller.account))))
+        "portal" (dig "enabled" $founds $values.portal)
+        "portalMetrics" (dig "metrics" $controller $values.portal)
+        "gateway" $values.gateway.enabled
+        "refresh" (dig "enabled" $founds $values.refresh)) -}}
+{{- end -}}
+
+{{- define "portcullis.publicUrl" -}}
+  {{- .Values.portal.publicUrl | default (ternary "" "https://localhost:8443" (empty .Values.administrators)) -}}
+{{- end -}}
+
+{{/* A node's name in cluster DNS. Takes the root and the id. */}}
+{{- define "portcullis.host" -}}
+  {{- printf "node-%d-0.peers.%s.svc.cluster.local" (int (last .)) (first .).Release.Namespace -}}
+{{- end -}}
+
+{{/* The ids of the nodes that are being restored, as JSON. */}}
+{{- define "portcullis.restored" -}}
+  {{- $ids := list -}}
+  {{- if .Values.restore.from -}}
+    {{- $ids = include "portcullis.cores" . | fromJsonArray -}}
+    {{- if (include "portcullis.parts" . | fromJson).issues }}{{ $ids = list (first $ids) }}{{ end -}}
+    {{- with .Values.restore.nodes -}}
+      {{- $ids = list -}}
+      {{- range . }}{{ $ids = append $ids (toString (int .)) }}{{ end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- toJson $ids -}}
+{{- end -}}
+
+{{/* An egress rule, as JSON. Takes the CIDRs, of which none means any address, and the TCP ports. */}}
+{{- define "portcullis.egress" -}}
+  {{- $rule := dict -}}
+  {{- range last . }}{{ include "portcullis.add" (list $rule "ports" (dict "port" (int .))) }}{{ end -}}
+  {{- with first . }}{{ $_ := set $rule "to" (include "portcullis.peers" . | fromJsonArray) }}{{ end -}}
+  {{- toJson $rule -}}
+{{- end -}}
+
+{{/* Mounts a volume, read-only, in a pod's first container. Takes the pod's specification, the path and the volume. */}}
+{{- define "portcullis.mount" -}}
+  {{- include "portcullis.add" (list (first .) "volumes" (last .)) -}}
+  {{- include "portcullis.add" (list (first (first .).containers) "volumeMounts" (dict "name" (last .).name "mountPath" (index . 1) "readOnly" true)) -}}
+{{- end -}}
+
+{{/* Gives a pod the key service, if there is one. Takes the root and the pod. */}}
+{{- define "portcullis.keyService" -}}
+  {{- $service := (first .).Values.keyService -}}
+  {{- $pod := last . -}}
+  {{- with $service.socket -}}
+    {{- $volume := deepCopy ($service.volume | default (dict "emptyDir" (dict "medium" "Memory"))) -}}
+    {{- include "portcullis.mount" (list $pod.spec (dir .) (set $volume "name" "key-service")) -}}
+    {{- $container := first $pod.spec.containers -}}
+    {{- /* The controller has the flag in its settings. */ -}}
+    {{- if eq (first $container.command) "portcullis-node" }}{{ include "portcullis.add" (list $container "args" (printf "--key-service=%s" .)) }}{{ end -}}
+    {{- if $service.container -}}
+      {{- $sidecar := merge (deepCopy $service.container) (dict "name" "key-service" "restartPolicy" "Always") -}}
+      {{- if not $sidecar.securityContext }}{{ $_ := set $sidecar "securityContext" $container.securityContext }}{{ end -}}
+      {{- include "portcullis.add" (list $sidecar "volumeMounts" (dict "name" "key-service" "mountPath" (dir .))) -}}
+      {{- include "portcullis.add" (list $pod.spec "initContainers" $sidecar) -}}
+      {{- $_ := set $pod.metadata.labels "portcullis/key-service" "true" -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* The config map with the providers file, as JSON. */}}
+{{- define "portcullis.providers" -}}
+  {{- $file := dict "providers" .Values.singleSignOn.providers -}}
+  {{- with .Values.singleSignOn.caFile }}{{ $_ := set $file "ca_file" . }}{{ end -}}
+  {{- toJson (dict "apiVersion" "v1" "kind" "ConfigMap" "metadata" (dict "name" "single-sign-on") "data" (dict "providers.json" (toJson $file))) -}}
+{{- end -}}
+
+{{/* Gives a pod the providers file and the files that it names, if there are providers. Takes the root and the pod. */}}
+{{- define "portcullis.singleSignOn" -}}
+  {{- $values := (first .).Values.singleSignOn -}}
+  {{- $pod := last . -}}
+  {{- if $values.providers -}}
+    {{- $sources := list (dict "configMap" (dict "name" "single-sign-on")) -}}
+    {{- /* A node needs no secret unless the providers name an accounts file or a CA. */ -}}
+    {{- $optional := eq (first $pod.spec.containers).name "node" -}}
+    {{- with $values.secret }}{{ $sources = append $sources (dict "secret" (dict "name" . "optional" $optional)) }}{{ end -}}
+    {{- include "portcullis.mount" (list $pod.spec "/single-sign-on" (dict "name" "single-sign-on" "projected" (dict "defaultMode" 0440 "sources" $sources))) -}}
+    {{- include "portcullis.add" (list (first $pod.spec.containers) "args" "--oidc-providers=/single-sign-on/providers.json") -}}
+    {{- $_ := merge $pod.metadata (dict "annotations" (dict "portcullis/providers" (include "portcullis.providers" (first .) | sha256sum))) -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* Spreads a pod over the zones only as far as possible, so that a first installation needs no zone labels. Takes the root and the pod's specification. */}}
+{{- define "portcullis.relaxZones" -}}
+  {{- if (first .).Values.administrators -}}
+    {{- range (last .).topologySpreadConstraints }}{{ $_ := set . "whenUnsatisfiable" "ScheduleAnyway" }}{{ end -}}
+  {{- end -}}
+{{- end -}}

@@ -3,8 +3,15 @@
 {{- $joiners := toStrings $values.firstStart.join -}}
 {{- $members := include "portcullis.cores" . | fromJsonArray -}}
 {{- range $joiners }}{{ $members = without $members . }}{{ end -}}
+{{- $parts := include "portcullis.parts" . | fromJson -}}
 
-{{- range $node := ternary $values.nodes list (empty $values.restore.from) -}}
+{{- /* During a restore, the controller's ports keep running: they may have what the backups lack. */ -}}
+{{- $running := list -}}
+{{- range $values.nodes -}}
+  {{- if or (not $values.restore.from) (and .port $parts.issues) }}{{ $running = append $running . }}{{ end -}}
+{{- end -}}
+
+{{- range $node := $running -}}
   {{- $id := toString (int $node.id) -}}
   {{- $own := dict "portcullis/node" $id -}}
   {{- $labels := deepCopy $own -}}
@@ -42,6 +49,14 @@
 
   {{- with $node.zone }}{{ include "portcullis.add" (list $container "args" (printf "--zone=%s" .)) }}{{ end -}}
   {{- include "portcullis.add" (concat (list $container "args") $values.node.extraArgs) -}}
+  {{- include "portcullis.relaxZones" (list $ $pod.spec) -}}
+  {{- include "portcullis.keyService" (list $ $pod) -}}
+  {{- include "portcullis.singleSignOn" (list $ $pod) -}}
+  {{- if $parts.controller -}}
+    {{- /* The controller puts the settings that found or join a cluster there, and reads why a node stopped. */ -}}
+    {{- include "portcullis.add" (list $container "envFrom" (dict "configMapRef" (dict "name" (printf "start-%s" $id) "optional" true))) -}}
+    {{- $_ := set $container "terminationMessagePolicy" "FallbackToLogsOnError" -}}
+  {{- end -}}
 
   {{- range $set.spec.volumeClaimTemplates -}}
     {{- $_ := set .metadata "labels" $own -}}
@@ -59,6 +74,7 @@
     {{- $_ := set $verify "image" $container.image -}}
     {{- $_ := set (first $pod.spec.volumes).persistentVolumeClaim "claimName" (printf "backup-node-%s-0" $id) -}}
     {{- if $values.s3.enabled }}{{ include "portcullis.patch" (list $ "s3" $job) }}{{ end -}}
+    {{- include "portcullis.keyService" (list $ $pod) -}}
     {{- include "portcullis.print" (list $.Release.Namespace $job) -}}
   {{- end -}}
 {{- end -}}

@@ -4,13 +4,13 @@ metadata: {name: node}
 spec:
   replicas: 1
   serviceName: peers
-  # Else one `apply` would restart all nodes at once. docs/operate/kubernetes.md restarts one after the other.
+  # Else one `apply` would restart all nodes at once. The controller, or you, restart one after the other.
   updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app.kubernetes.io/name: portcullis, app.kubernetes.io/component: node}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: portcullis, app.kubernetes.io/component: node}
+      labels: {app.kubernetes.io/name: portcullis, app.kubernetes.io/component: node, portcullis/role: core}
       annotations: {portcullis/region: local}
     spec:
       automountServiceAccountToken: false
@@ -36,6 +36,8 @@ spec:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          # A port's tainted machine is no zone for core nodes.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [node]}]
       containers:

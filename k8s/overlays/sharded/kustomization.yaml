@@ -24,3 +24,7 @@ patches:
   - target: {kind: PodDisruptionBudget}
     patch: |
       - {op: replace, path: /spec/minAvailable, value: 5}
+  # Clients reach no port. In a running cluster, label the core pods first: see README.md.
+  - target: {kind: Service, name: portcullis}
+    patch: |
+      - {op: add, path: /spec/selector/portcullis~1role, value: core}

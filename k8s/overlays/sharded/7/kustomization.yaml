@@ -19,6 +19,8 @@ patches:
         value:
           - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute}
           - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute}
+          # The taint that keeps other pods off the port's machines.
+          - {key: portcullis/port, operator: Exists, effect: NoSchedule}
       - {op: test, path: /spec/template/spec/containers/0/args/7, value: --backup-dir=/backup}
       - {op: replace, path: /spec/template/spec/containers/0/args/7, value: --port-code=2404}
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: --spool-dir=/spool-a/spool}

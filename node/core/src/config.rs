@@ -52,16 +52,16 @@ pub struct Arguments {
     #[arg(long)]
     pub data_dir: PathBuf,
     /// New cluster only: cluster ID, 32 hexadecimal digits
-    #[arg(long, requires = "initial_members", conflicts_with = "join")]
+    #[arg(long, env = "PORTCULLIS_CLUSTER_ID", requires = "initial_members", conflicts_with = "join")]
     pub cluster_id: Option<String>,
     /// New cluster only: initial members, as 1=HOST:PORT,2=HOST:PORT
-    #[arg(long, requires = "cluster_id")]
+    #[arg(long, env = "PORTCULLIS_INITIAL_MEMBERS", requires = "cluster_id")]
     pub initial_members: Option<String>,
     /// New cluster only: number of Raft groups that store records
-    #[arg(long, default_value_t = 1)]
+    #[arg(long, env = "PORTCULLIS_RECORDS_GROUPS", default_value_t = 1)]
     pub records_groups: u16,
     /// Join an existing cluster through this member, HOST:PORT
-    #[arg(long)]
+    #[arg(long, env = "PORTCULLIS_JOIN")]
     pub join: Option<String>,
     /// Root key file from `portcullis key root-key`, in plaintext or encrypted by a key service
     #[arg(long)]
@@ -70,7 +70,7 @@ pub struct Arguments {
     #[arg(long, value_name = "SOCKET")]
     pub key_service: Option<PathBuf>,
     /// New cluster only: file with the digest that `portcullis access founding secret --digest` writes, not the secret
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", env = "PORTCULLIS_FOUNDING_FILE")]
     pub founding_file: Option<PathBuf>,
     /// Region where the node is located
     #[arg(long, default_value = "local")]

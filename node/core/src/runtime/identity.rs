@@ -42,7 +42,13 @@ pub enum IdentityError {
     Damaged { place: String, reason: String },
     #[error("{place}/{FILE} is missing, but there are logs or states of a node; {REMEDY_DAMAGED}")]
     Lost { place: String },
-    #[error("{place} is new: start the node with --cluster-id and --initial-members, or with --join")]
+    #[error(
+        "{place} holds no data. If this node was a member, check that the right volume is mounted. If its data is \
+         lost, start it with --join and the address of another member, and run `portcullis cluster readmit ID` with \
+         this node's ID; if the other members have no quorum, restore the cluster from its backups instead \
+         (`portcullis backup restore --help`). A node that was never a member also starts with --join. Only to found \
+         a new, empty cluster, give --cluster-id and --initial-members"
+    )]
     New { place: String },
     #[error(transparent)]
     Storage(#[from] StorageError),

@@ -20,6 +20,7 @@ pub(super) fn all() -> Vec<Addition> {
         top_level(commands::tools::version::run),
         top_level(commands::screening::find_text::run),
         top_level(commands::records::face::run),
+        top_level(commands::records::table::port::run),
         top_level(commands::accounts::approve::run),
         top_level(commands::accounts::team::run),
         top_level(commands::trust::run),

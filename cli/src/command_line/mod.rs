@@ -31,6 +31,7 @@ const BIRTH_PLACE: &str = "birth-place";
 const USER: &str = "user";
 const STRICT: &str = "strict";
 const SOURCE_IDS: &str = "source-ids";
+const YES: &str = "yes";
 
 /// A parsed command line, including what [`Cli`] cannot hold.
 #[doc(hidden)]
@@ -55,6 +56,8 @@ pub(crate) struct AddedFlags {
     pub strict: bool,
     /// Flag of `api-key issue`.
     pub source_ids: bool,
+    /// Flag of `table import`.
+    pub yes: bool,
     /// Flag of `doctor`.
     pub user: Option<String>,
     /// Flag of `query list` and `query report`.
@@ -122,6 +125,9 @@ fn with_additions(command: clap::Command) -> clap::Command {
                 dispose.mut_arg("request_id", |id| id.display_order(998))
             },
         ),
+        "table" => {
+            sub.mut_subcommand("import", |import| import.arg(switch(YES, "Do not ask for confirmation").short('y')))
+        }
         "api-key" => sub.mut_subcommand("issue", |issue| {
             let help = "Make the yente-compatible API give each result the ID of its source list as `id`";
             issue.arg(switch(SOURCE_IDS, help))
@@ -154,6 +160,7 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
         let flags = AddedFlags {
             strict: is_set(&["lane"], STRICT) || is_set(&["primary", "dispose"], STRICT),
             source_ids: is_set(&["api-key", "issue"], SOURCE_IDS),
+            yes: is_set(&["table", "import"], YES),
             user: leaf(matches, &["doctor"]).and_then(|doctor| doctor.get_one(USER).cloned()),
             dob: query.and_then(|(_, verb)| verb.get_one(DOB).copied()),
             address: leaf(matches, &["find"]).and_then(|find| find.get_one(ADDRESS).cloned()),

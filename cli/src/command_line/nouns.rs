@@ -39,8 +39,8 @@ const NOUNS: &[Noun] = &[
     },
     Noun {
         name: "record",
-        about: "Manage subjects, crossings, links, images, code tables and retention",
-        commands: &["subject", "crossing", "link", "image", "find-text", "table", "retention", "handover"],
+        about: "Manage subjects, crossings, links, images, ports, code tables and retention",
+        commands: &["subject", "crossing", "link", "image", "find-text", "table", "port", "retention", "handover"],
     },
     Noun {
         name: "account",
@@ -171,6 +171,8 @@ mod tests {
             "crossing history 00",
             "placement repair status",
             "time status",
+            "port add 9901 Bridge --time-zone America/Chicago",
+            "table import ports F --yes",
         ] {
             let noun = line.split(' ').next().and_then(noun_of).expect(line);
             let [old, new] = [line.to_string(), format!("{noun} {line}")]

@@ -107,7 +107,7 @@ async fn run_released(globals: Globals, command: Command, flags: AddedFlags) -> 
         Command::Island(command) => cluster::island::run(&globals, command).await,
         Command::Drill(command) => cluster::island::drill(&globals, command).await,
         Command::Matcher(command) => screening::matcher::run(&globals, command).await,
-        Command::Table(command) => records::table::run(&globals, command).await,
+        Command::Table(command) => records::table::run_with(&globals, command, flags.yes).await,
         Command::Generate(command) => tools::generate::run(&globals, command).await,
         Command::Replay(args) => tools::replay::run(&globals, args).await,
         Command::Witness(args) => audit::witness::run(&globals, args).await,

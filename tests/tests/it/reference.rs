@@ -48,7 +48,8 @@ fn a_table_is_put_as_a_whole_and_every_version_stays_readable() {
     assert_eq!(cli.json(&["table", "import", "ports", &shown])["version"], 2);
     cli.run(&["table", "import", "ports", &shown]).fails(7, &["error[stale-version]", "version 2"]);
     let one = write("one.csv", "code,text\n2504,San Ysidro\n");
-    assert_eq!(cli.json(&["table", "import", "ports", &one])["version"], 3);
+    let preview = ["ports: 1 added, 0 changed, 2 removed, 0 unchanged", "added    2504", "removed  3004  Blaine"];
+    assert_eq!(cli.run(&["table", "import", "ports", &one]).ok().says(&preview).json()["version"], 3);
     assert_eq!(codes(&cli.json(&["table", "show", "ports"])), ["2504"]);
     assert_eq!(codes(&cli.json(&["table", "show", "ports", "--version", "1"])), ["3004", "9901"]);
     cli.run(&["table", "show", "ports", "--version", "9"]).fails(2, &["no version 9 of ports"]);
@@ -59,6 +60,30 @@ fn a_table_is_put_as_a_whole_and_every_version_stays_readable() {
         (events.len() >= 3).then_some(events)
     });
     assert!(events.iter().all(|event| event["user"] == "registrar"), "{events:?}");
+}
+
+#[test]
+fn ports_that_are_added_at_once_are_all_kept_with_the_others() {
+    let playground = Playground::start();
+    let cli = playground.cli();
+    let add = |code: &str, name: &str| cli.run(&["port", "add", code, name, "--time-zone", "America/Chicago"]);
+    let ports = || cli.json(&["table", "show", "ports"])["entries"].as_array().unwrap().clone();
+    let before = ports();
+    // The first change opens the session that the others share.
+    assert_eq!(add("9901", "Bridge").ok().json(), json!({ "code": "9901", "version": 1, "change": "created" }));
+    std::thread::scope(|scope| {
+        for code in ["9902", "9903", "9904"] {
+            scope.spawn(move || add(code, "Ferry").ok());
+        }
+    });
+    let after = ports();
+    assert_eq!(after.len(), before.len() + 4);
+    assert!(before.iter().all(|port| after.contains(port)));
+
+    assert_eq!(add("9901", "Bridge").ok().json(), json!({ "code": "9901", "version": 4, "change": "unchanged" }));
+    add("2504", "Bridge").fails(2, &["port 2504 exists already, as San Ysidro"]);
+    cli.run(&["record", "port", "add", "9905", "Pier", "--time-zone", "Texas"]).fails(2, &["--time-zone"]);
+    assert_eq!(ports(), after);
 }
 
 #[test]

@@ -1,17 +1,20 @@
 //! `table`: the codes that records and officers use, what each means, and the next version of a table.
 
 pub mod file;
+pub(crate) mod port;
+mod preview;
 pub(crate) mod switch;
 
 use std::path::PathBuf;
 
 use cli_base::error::CliError;
-use cli_base::output::note;
-use client::v1;
+use cli_base::output::{confirm, note};
+use client::{Client, v1};
 use model::access::function::Function;
-use model::access::reference::{TableName, entry_rules};
+use model::access::reference::{self, Entry, TableName, entry_rules};
 use model::base::error::Invalid;
 
+use self::preview::Preview;
 use super::lookout::change::Once;
 use crate::context::Globals;
 use crate::view::record::Change;
@@ -78,7 +81,8 @@ pub struct Import {
 }
 
 const IMPORT_HELP: &str = r#"The file replaces the whole table, so omitted codes become inactive. To retire a code and keep old records readable,
-set its `valid_until` instead.
+set its `valid_until` instead. To add one port, use `record port add`.
+The added, changed and removed codes are shown first, and on a terminal you are asked to confirm them.
 CSV has a header with `code` and `text`; `valid_from` and `valid_until` (YYYY-MM-DD) are known, any other column is a
 field by its name.
 JSON is what `record table show TABLE --output json` prints.
@@ -90,13 +94,18 @@ JSON: {"id","version","change","request_id"}."#;
 
 /// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    run_with(globals, command, false).await
+}
+
+/// As [`run`]. With `yes`, an import does not ask for confirmation.
+pub(crate) async fn run_with(globals: &Globals, command: Command, yes: bool) -> Result<(), CliError> {
     match command {
         Command::List => {
             let tables = Tables::from(globals.client()?.tables().await?);
             globals.output.show(&tables, Tables::to_text)
         }
         Command::Show(args) => show(globals, args).await,
-        Command::Import(args) => import(globals, args).await,
+        Command::Import(args) => import(globals, args, yes).await,
     }
 }
 
@@ -113,18 +122,52 @@ async fn show(globals: &Globals, args: Show) -> Result<(), CliError> {
     globals.output.show(&table, Table::to_text)
 }
 
-async fn import(globals: &Globals, args: Import) -> Result<(), CliError> {
+/// The newest version of a table, and its entries.
+async fn current(client: &Client, name: &str) -> Result<(u64, Vec<Entry>), CliError> {
+    let table = client.table(v1::GetTableRequest { table: name.to_string(), ..Default::default() }).await?;
+    let entries: Result<Vec<Entry>, Invalid> =
+        table.entries.into_iter().map(client::convert::reference::entry_from).collect();
+    Ok((table.version, entries?))
+}
+
+/// The entries that a table has once these are imported: some built-in codes cannot be removed.
+fn as_imported(name: &str, entries: &[Entry]) -> Vec<Entry> {
+    match TableName::from_code(name) {
+        Some(name) => reference::Table::new(name, 0, None, entries.to_vec()).with_special_outcomes().entries,
+        None => entries.to_vec(),
+    }
+}
+
+async fn import(globals: &Globals, args: Import, yes: bool) -> Result<(), CliError> {
     let Import { table, file, expected_version, once } = args;
     let name = name_of(&table)?;
     let mut file = file::read_named(&file, name)?;
-    file.version = expected_version.or(file.version);
-    put(globals, name, file, once, &format!("put {name}")).await
+    let client = globals.client_for(Function::ReferenceTables)?;
+    let (version, stored) = current(&client, name).await?;
+    // Only the version that was previewed is replaced.
+    let expected_version = expected_version.or(file.version).unwrap_or(version);
+    file.version = Some(expected_version);
+    // With an older version nothing changes: the request is refused, or repeats one that was applied.
+    if expected_version >= version {
+        let preview = Preview::new(&stored, &as_imported(name, &file.entries));
+        preview.lines(name).into_iter().for_each(note);
+        if !yes && !preview.changes_nothing() {
+            confirm(&format!("Replace the table {name}?"))?;
+        }
+    }
+    put(globals, &client, name, file, once, &format!("put {name}")).await
 }
 
 /// Replaces a table, provided that its current version is the one that `file` names; without one, the latest version is
 /// replaced. `done` is the start of the confirmation message.
-async fn put(globals: &Globals, name: &str, file: file::File, once: Once, done: &str) -> Result<(), CliError> {
-    let client = globals.client_for(Function::ReferenceTables)?;
+async fn put(
+    globals: &Globals,
+    client: &Client,
+    name: &str,
+    file: file::File,
+    once: Once,
+    done: &str,
+) -> Result<(), CliError> {
     let expected_version = match file.version {
         Some(version) => version,
         None => {
@@ -135,7 +178,7 @@ async fn put(globals: &Globals, name: &str, file: file::File, once: Once, done: 
             tables.iter().find(|table| table.table == listed).map_or(0, |table| table.version)
         }
     };
-    let request_id = once.id(&client);
+    let request_id = once.id(client);
     let message = v1::PutTableRequest {
         request_id: request_id.clone(),
         table: name.to_string(),

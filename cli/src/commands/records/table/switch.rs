@@ -2,6 +2,7 @@
 //! visa or travel authorisation data.
 
 use cli_base::error::CliError;
+use model::access::function::Function;
 use model::access::reference::Entry;
 use model::access::reference::entry_rules::{NAME, POSITIONS, SWITCH};
 
@@ -37,5 +38,6 @@ JSON: {"id","version","change","request_id"}."#;
 pub(crate) async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let Command::Switch { table, position, expected_version, once } = command;
     let file = File { version: expected_version, entries: vec![Entry::new(position.as_str(), position.as_str())] };
-    super::put(globals, SWITCH, file, once, &format!("switched {table} {position}")).await
+    let client = globals.client_for(Function::ReferenceTables)?;
+    super::put(globals, &client, SWITCH, file, once, &format!("switched {table} {position}")).await
 }

@@ -6,12 +6,22 @@ use cli_base::error::{CliError, Exit};
 use cli_base::output::{Form, note};
 use portcullis_cli::playground::suspension;
 use portcullis_cli::{command_line, commands};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// With glibc's allocator, a third of an import's work in this program was allocation.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+/// Containers start with a soft limit of 1,024 open files, and the portal, the gateway and the authority need one for
+/// each connection.
+fn allow_all_descriptors() {
+    let hard_limit = getrlimit(Resource::Nofile).maximum;
+    // If the limit cannot be raised, the program still works with fewer connections.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: hard_limit, maximum: hard_limit });
+}
+
 fn main() -> ExitCode {
+    allow_all_descriptors();
     let invocation = command_line::with_layout(std::env::args_os())
         .and_then(command_line::parse_invocation)
         .unwrap_or_else(|error| error.exit());

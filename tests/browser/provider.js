@@ -14,18 +14,19 @@ const LOGIN = `<!doctype html><html lang="en"><title>Agency login</title><link r
 <form method="post"><label>Account <input name="account"></label><button>Log in</button></form>`;
 const LOGOUT = `<!doctype html><html lang="en"><title>Agency logout</title><link rel="icon" href="data:,"><h1>Sign out of the agency?</h1>`;
 
-function configuration(secret) {
+function configuration(secret, handle) {
   return {
     clients: [{ client_id: "portal", client_secret: secret, redirect_uris: ["http://127.0.0.1/sign-in/callback"] }],
     jwks: { keys: [generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" })] },
     cookies: { keys: [randomUUID()], long: { sameSite: "lax" } },
     acrValues: ["phr"],
+    claims: { openid: ["sub", "groups"] },
     pkce: { required: () => true },
     // The built-in pages load fonts from the internet.
     features: { devInteractions: { enabled: false }, rpInitiatedLogout: { logoutSource: (ctx) => (ctx.body = LOGOUT) } },
     renderError: (ctx, error) => (ctx.body = error),
     ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 3600 },
-    findAccount: (_, accountId) => ({ accountId, claims: () => ({ sub: accountId }) }),
+    findAccount: (_, accountId) => ({ accountId, claims: () => ({ sub: accountId, groups: handle.next.groups }) }),
     async loadExistingGrant({ oidc }) {
       const grant = new oidc.provider.Grant({ clientId: "portal", accountId: oidc.session.accountId });
       grant.addOIDCScope("openid");
@@ -38,7 +39,7 @@ function configuration(secret) {
 /**
  * Starts the provider; `file` is its providers file. `next` changes the next sign-in only: `age` backdates the login by
  * seconds, `acr` replaces its class, `query` overrides parameters of the request, and `token` rewrites the ID token.
- * The file also names the stand-ins `entra` and `loginGov`.
+ * `groups` becomes a claim of the token. The file also names the stand-ins `entra` and `loginGov`.
  */
 export async function startProvider() {
   const server = createServer().listen(0, "127.0.0.1");
@@ -62,7 +63,7 @@ export async function startProvider() {
   writeFileSync(join(dir, entry.client_secret_file), secret);
   writeFileSync(handle.file, JSON.stringify({ providers: [entry, entra.entry, loginGov.entry] }));
 
-  const provider = new Provider(issuer, configuration(secret));
+  const provider = new Provider(issuer, configuration(secret, handle));
   // Portals choose their ports later.
   provider.Client.prototype.redirectUriAllowed = (uri) => /^https?:\/\/127\.0\.0\.1:\d+\/sign-in\/callback$/.test(uri);
   provider.use(async (ctx, proceed) => {

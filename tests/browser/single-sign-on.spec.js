@@ -134,3 +134,18 @@ test("on demand, an old login opens only a browser's first session, and signing 
   await expect(page.getByRole("alert")).toContainText("did not ask for your credentials again");
   await isSignedOut(page);
 });
+
+test("the headers of a sign-in fit nginx's default buffer, whatever the size of the ID token", async ({ page, context, provider }) => {
+  const kept = [];
+  for (const bytes of [0, 600, 1200]) {
+    provider.next = { groups: ["g".repeat(bytes)] };
+    const finished = page.waitForResponse((it) => it.request().method() === "POST" && it.url().endsWith("/sign-in/callback"));
+    await signIn(page, "Agency SSO");
+    const headers = await (await finished).headersArray();
+    const lines = ["HTTP/1.1 303 See Other", ...headers.map(({ name, value }) => `${name}: ${value}`), "", ""];
+    expect(lines.join("\r\n").length).toBeLessThanOrEqual(4096);
+    await expect(page.getByRole("button", { name: "Sign out", exact: true })).toBeVisible();
+    kept.push((await context.cookies()).some(({ name, value }) => name.endsWith("portcullis-logout") && value.length > 500));
+  }
+  expect([kept.at(0), kept.at(-1)], "only a token that fits is kept for the logout").toEqual([true, false]);
+});

@@ -18,6 +18,9 @@ use crate::files::{FileError, pem, read};
 
 /// The maximum file size.
 pub const BYTES_MAX: u64 = 4 << 30;
+/// The `User-Agent` header, unless the caller gives another.
+#[doc(hidden)]
+pub const USER_AGENT: &str = concat!("portcullis/", env!("CARGO_PKG_VERSION"));
 const ATTEMPTS: u32 = 4;
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
@@ -87,7 +90,20 @@ pub fn download_with(
     to: &Path,
     tokens: &[Token],
 ) -> Result<Option<Validator>, DownloadError> {
-    let (agent, uri) = (agent(url, authorities)?, url.parse::<Uri>().map_err(|_| DownloadError::Url)?);
+    download_as(USER_AGENT, url, known, authorities, to, tokens)
+}
+
+/// As [`download_with`], with another `User-Agent` header.
+#[doc(hidden)]
+pub fn download_as(
+    user_agent: &str,
+    url: &str,
+    known: &Validator,
+    authorities: &Path,
+    to: &Path,
+    tokens: &[Token],
+) -> Result<Option<Validator>, DownloadError> {
+    let (agent, uri) = (agent(user_agent, url, authorities)?, url.parse::<Uri>().map_err(|_| DownloadError::Url)?);
     let token = tokens.iter().find(|token| uri.host().is_some_and(|host| host.eq_ignore_ascii_case(&token.host)));
     for failures in 0..ATTEMPTS - 1 {
         let server_pause = match attempt(&agent, url, token, known, to) {
@@ -102,9 +118,9 @@ pub fn download_with(
     attempt(&agent, url, token, known, to)
 }
 
-pub(crate) fn agent(url: &str, authorities: &Path) -> Result<Agent, DownloadError> {
+pub(crate) fn agent(user_agent: &str, url: &str, authorities: &Path) -> Result<Agent, DownloadError> {
     let config = Agent::config_builder()
-        .user_agent(concat!("portcullis/", env!("CARGO_PKG_VERSION")))
+        .user_agent(user_agent)
         .http_status_as_error(false)
         .timeout_connect(Some(SILENCE_MAX))
         .timeout_per_read(Some(SILENCE_MAX))
@@ -212,7 +228,8 @@ mod tests {
         });
         let tokens =
             Vec::from_iter([("other", "wrong"), ("127.0.0.1", "right\n")].iter().flat_map(|it| Token::new(it.0, it.1)));
-        let validator = download_with(&url, &Validator::default(), &ca, &file, &tokens)?.ok_or("not modified")?;
+        let validator =
+            download_as("Browser/1", &url, &Validator::default(), &ca, &file, &tokens)?.ok_or("not modified")?;
         assert_eq!(std::fs::read_to_string(&file)?, "whole");
         assert_eq!(download(&url, &validator, &ca, &file)?, None);
         assert!(matches!(download(&url, &validator, &ca, &file), Err(DownloadError::TooLarge)));
@@ -220,6 +237,8 @@ mod tests {
         assert!(requests[3].starts_with("GET /moved") && requests[4].contains("if-none-match: \"1\""), "{requests:?}");
         let has_token = Vec::from_iter(requests[2..5].iter().map(|it| it.contains("authorization: Token right")));
         assert_eq!(has_token, [true, false, false], "{requests:?}");
+        assert!(requests[..4].iter().all(|it| it.contains("user-agent: Browser/1")), "{requests:?}");
+        assert!(requests[4].contains("user-agent: portcullis/"), "{requests:?}");
         Ok(())
     }
 }

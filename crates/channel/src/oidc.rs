@@ -21,7 +21,7 @@ use serde_json::Value;
 use ureq::http::{Request, Response};
 
 use self::file::{Dialect, File};
-use crate::download::{agent, uses_tls};
+use crate::download::{USER_AGENT, agent, uses_tls};
 use crate::files::FileError;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -147,7 +147,7 @@ impl Providers {
     /// Sends a request to a provider, without following redirects.
     pub fn send(&self, request: Request<impl ureq::AsSendBody>) -> Result<Response<Vec<u8>>, TokenError> {
         let authorities = self.ca_file.as_deref().unwrap_or(Path::new("/etc/ssl/certs/ca-certificates.crt"));
-        let agent = agent(&request.uri().to_string(), authorities).map_err(unavailable)?;
+        let agent = agent(USER_AGENT, &request.uri().to_string(), authorities).map_err(unavailable)?;
         let request = agent.configure_request(request).max_redirects(0).timeout_global(Some(TIMEOUT)).build();
         let (head, mut body) = agent.run(request).map_err(unavailable)?.into_parts();
         Ok(Response::from_parts(head, body.with_config().limit(BODY_BYTES_MAX).read_to_vec().map_err(unavailable)?))

@@ -26,6 +26,7 @@ mod budgets;
 mod case_commands;
 mod catalogue;
 mod channel;
+mod containers;
 mod correct_work;
 mod crossing_commands;
 mod damage;

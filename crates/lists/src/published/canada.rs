@@ -9,11 +9,18 @@ use super::joined::Joined;
 use super::list::Parties;
 use super::party::{Party, digest};
 use super::record::{Record, key};
-use crate::ImportError;
 use crate::source::Source;
 use crate::xml::Trees;
+use crate::{ImportError, prose};
 
 pub const ROOT: &str = "data-set";
+
+/// Excel counts days from this date.
+const EXCEL_EPOCH: jiff::civil::Date = jiff::civil::date(1899, 12, 30);
+/// The day counts of 1927 to 2036. A smaller number cannot be told from a year.
+const EXCEL_DAYS: std::ops::Range<i32> = 10_000..50_000;
+/// A year of two digits below this is read in both centuries.
+const BOTH_CENTURIES_BELOW: u8 = 27;
 
 const KNOWN: [&str; 14] = [
     "country",
@@ -88,12 +95,28 @@ fn aliases(party: &mut Party, text: &str) {
     }
 }
 
+/// Rewrites a date as Excel left it: a day count such as `31801`, or a month such as `Aug-72`.
+fn from_excel(text: &str) -> Option<String> {
+    let Some((month, year)) = text.split_once('-') else {
+        let days = text.parse::<i32>().ok().filter(|days| EXCEL_DAYS.contains(days))?;
+        return EXCEL_EPOCH.checked_add(jiff::Span::new().days(days)).ok().map(|date| date.to_string());
+    };
+    let (month, year) = (prose::month(month)?, year.parse::<u8>().ok().filter(|_| year.len() == 2)?);
+    let date = format!("{year:02}-{month:02}");
+    Some(if year < BOTH_CENTURIES_BELOW { format!("19{date} or 20{date}") } else { format!("19{date}") })
+}
+
+fn born(party: &mut Party, text: &str) {
+    let dates = text.split(" or ").map(|date| from_excel(date.trim()).unwrap_or_else(|| date.to_string()));
+    party.born_in_prose(&Vec::from_iter(dates).join(" or "));
+}
+
 fn read(party: &mut Party, record: &Record) {
     party.name_parts(NameKind::Primary, record.get("givenname"), record.get("lastname"));
     party.name(NameKind::Primary, record.any(&["entity", "entityorship"]));
     record.get("aliases").split(';').for_each(|alias| aliases(party, alias));
     match record.any(&["dateofbirth", "dateofbirthorshipbuilddate"]) {
-        date if party.is_person() => party.born_in_prose(date),
+        date if party.is_person() => born(party, date),
         date => party.note("Built", date),
     }
     party.registration(RegistrationKind::Imo, record.get("shipimonumber"));

@@ -65,6 +65,22 @@ fn canada_keeps_its_references_when_items_are_renumbered() {
 }
 
 #[test]
+fn canada_has_birth_dates_as_excel_left_them() {
+    for (written, expected) in [
+        ("31801", "1987-01-24"),
+        ("Aug-72", "1972-08"),
+        ("Aug-08", "1908-08 2008-08"),
+        ("1972 or 31948", "1972 1987-06-20"),
+        ("99999", ""),
+    ] {
+        let list = read_text(Format::Auto, &fixture("canada.xml").replace("1970-04-03 or July 5, 1971", written));
+        let dates = Vec::from_iter(list.entries[0].content.birth_dates.iter().map(ToString::to_string));
+        assert_eq!(dates.join(" "), expected, "{written}");
+        assert_eq!(list.warnings.iter().any(|it| it.contains("cannot be read")), expected.is_empty(), "{written}");
+    }
+}
+
+#[test]
 fn switzerland_reports_the_delisted_and_refuses_a_file_of_changes() {
     let text = fixture("switzerland.xml");
     assert_eq!(read_text(Format::Auto, &text).warnings, ["list: de-listed parties are not imported (1 in all)"]);

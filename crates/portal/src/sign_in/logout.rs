@@ -12,14 +12,17 @@ use crate::web::{Cx, Error, Reply};
 
 /// Holds the parameter that tells the provider which session to end without asking.
 const COOKIE: &str = "portcullis-logout";
-/// A cookie holds 4 kB, and encryption adds a third.
-const HINT_BYTES_MAX: usize = 2_800;
+/// By default, nginx answers 502 to a response with more headers than this. A browser's limit for one cookie is the same.
+const HEADER_BYTES_MAX: usize = 4_096;
+/// Room for what is added to the response later: the status line, the security headers and the emptied cookie of the flow.
+const LATER_HEADER_BYTES: usize = 900;
 const STATE: &str = "logout";
 const SIGNED_OUT: &str = "You have signed out.";
 
 type Hint = Option<(String, String)>;
 
-/// Keeps what a later logout needs of an ID token.
+/// Keeps what a later logout needs of an ID token, if the response has room for it. Otherwise the provider will ask the
+/// user to confirm the logout.
 pub(super) fn remember(cx: &Cx, headers: &mut HeaderMap, kind: Kind, token: &str) -> Result<(), Error> {
     let hint: Hint = match kind {
         Kind::Standard => Some(("id_token_hint".into(), token.into())),
@@ -27,7 +30,16 @@ pub(super) fn remember(cx: &Cx, headers: &mut HeaderMap, kind: Kind, token: &str
         // Login.gov refuses a request that has `id_token_hint`.
         Kind::LoginGov => None,
     };
-    cx.portal.write_cookie(headers, COOKIE, &hint.filter(|(_, value)| value.len() <= HINT_BYTES_MAX))
+    // The session's cookie is also added later. It grows with the user's functions, so it is measured.
+    let (mut trial, visitor) = (headers.clone(), cx.visitor().clone());
+    cx.portal.write_cookie(&mut trial, COOKIE, &visitor)?;
+    cx.portal.write_cookie(&mut trial, COOKIE, &hint)?;
+    cx.portal.write_cookie(headers, COOKIE, &hint.filter(|_| fits(&trial)))
+}
+
+fn fits(headers: &HeaderMap) -> bool {
+    let bytes: usize = headers.iter().map(|(name, value)| name.as_str().len() + value.len() + ": \r\n".len()).sum();
+    bytes + LATER_HEADER_BYTES <= HEADER_BYTES_MAX
 }
 
 /// The last page of a sign-out. `provider` is the one that the user signed in with, if any.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use channel::download::{DownloadError, Token, download_with, uses_tls};
+use channel::download::{DownloadError, Token, USER_AGENT, download_as, uses_tls};
 use cli_base::error::CliError;
 use client::v1;
 use lists::{Format, ReadOptions};
@@ -19,6 +19,7 @@ use crate::commands::records::import::{self, Guards, Summary};
 use crate::context::Globals;
 
 const TOKEN_BYTES_MAX: u64 = 16 << 10;
+const USER_AGENT_BYTES_MAX: usize = 256;
 const SYSTEM_AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
 /// Flags of `source refresh`.
@@ -39,6 +40,9 @@ pub struct Args {
     /// Send the token in a file to this host only, as `Authorization: Token ...`. Repeatable.
     #[arg(long = "token", value_name = "HOST=FILE")]
     pub tokens: Vec<String>,
+    /// The `User-Agent` header, for a publisher that refuses the default [default: portcullis/VERSION]
+    #[arg(long, value_name = "TEXT", value_parser = user_agent)]
+    user_agent: Option<String>,
     #[command(flatten)]
     pub guards: Guards,
     #[command(flatten)]
@@ -54,6 +58,7 @@ impl Args {
             remove_missing: false,
             authorities: SYSTEM_AUTHORITIES.into(),
             tokens: Vec::new(),
+            user_agent: None,
             guards: Guards::default(),
             options: ReadOptions::default(),
         }
@@ -103,6 +108,7 @@ impl Failure {
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if crate::child::is_supervised() && std::env::var_os(crate::discovery::ONLY_LEARNS).is_some() {
         let client = globals.client()?;
+        crate::discovery::announce(&client);
         client.keep_learning().await;
         return Ok(());
     }
@@ -145,6 +151,14 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         globals.output.show(&line, Refreshed::to_text)?;
     }
     if failed.is_empty() { Ok(()) } else { Err(CliError::Failed(format!("not refreshed: {}", failed.join(", ")))) }
+}
+
+fn user_agent(text: &str) -> Result<String, String> {
+    let is_printable = text.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
+    match is_printable && !text.trim().is_empty() && text.len() <= USER_AGENT_BYTES_MAX {
+        true => Ok(text.to_string()),
+        false => Err(format!("expected 1 to {USER_AGENT_BYTES_MAX} printable ASCII characters")),
+    }
 }
 
 fn token(flag: &str) -> Result<Token, CliError> {
@@ -215,7 +229,8 @@ fn download_all(
 ) -> Result<Option<Vec<v1::SourceValidator>>, DownloadError> {
     let get = |url: &str, known: Option<&v1::SourceValidator>| {
         let v1::SourceValidator { etag, last_modified } = known.filter(|_| !args.force).cloned().unwrap_or_default();
-        let got = download_with(
+        let got = download_as(
+            args.user_agent.as_deref().unwrap_or(USER_AGENT),
             url,
             &Validator { etag, last_modified },
             &args.authorities,
@@ -249,6 +264,14 @@ fn file_name(url: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_user_agent_is_one_short_line() {
+        assert!(super::user_agent("Mozilla/5.0 (X11; Linux x86_64)").is_ok());
+        for text in ["", " ", "a\r\nCookie: b", "é", &"a".repeat(257)] {
+            assert!(super::user_agent(text).is_err(), "{text}");
+        }
+    }
+
     #[test]
     fn a_download_stays_in_its_folder() {
         let names = ["https://h/a/SDN.CSV?next=/x", "https://h/..", "https://h/"].map(super::file_name);

@@ -3,10 +3,12 @@
 import json
 import socket
 import ssl
+import tempfile
 import threading
 import unittest
 import uuid
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 
 from portcullis import (
     Advice,
@@ -38,7 +40,7 @@ class Calls(unittest.TestCase):
     def setUp(self):
         self.seen = []
 
-    def server(self, *replies):
+    def server(self, *replies, members=None):
         """Gives the replies in order, and repeats the last. DROP closes the connection after reading the request."""
         replies, seen = list(replies), self.seen
 
@@ -49,6 +51,8 @@ class Calls(unittest.TestCase):
                 reply = replies.pop(0) if len(replies) > 1 else replies[0]
                 if reply is not DROP:
                     self.send_response(reply[0])
+                    if members and self.headers["portcullis-members"]:
+                        self.send_header("portcullis-members", ",".join(it.removeprefix("http://") for it in members))
                     self.end_headers()
                     self.wfile.write(reply[1] if isinstance(reply[1], bytes) else json.dumps(reply[1]).encode())
 
@@ -68,8 +72,8 @@ class Calls(unittest.TestCase):
         bound.bind(("127.0.0.1", 0))
         return f"http://127.0.0.1:{bound.getsockname()[1]}"
 
-    def client(self, *urls):
-        return Client(urls, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), {})
+    def client(self, *urls, **options):
+        return Client(urls, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), {}, **options)
 
     def sent(self, field):
         return [request.get(field) for request in self.seen]
@@ -142,6 +146,36 @@ class Calls(unittest.TestCase):
     def test_after_a_partial_answer_another_node_is_asked(self):
         client = self.client(self.server((200, GO | {"partial": True})), self.server((200, GO)))
         self.assertEqual([client.screen(name="Ann Lee").is_clear for _ in range(3)], [False, True, True])
+
+    def test_a_learned_node_is_called_only_when_the_seed_fails(self) -> None:
+        other = self.server((200, GO))
+        members = [self.down(), "", "127.0.0.1:99999", "127.0.0.1/path:1", other]
+        for failure in DROP, (200, GO | {"partial": True}):
+            self.seen.clear()
+            seed = self.server((200, GO), (200, GO), failure, members=members)
+            client = self.client(seed, discover=True)
+            self.assertTrue([client.screen(name="Ann Lee") for _ in range(4)][-1].is_clear)
+            self.assertEqual(self.sent("to")[:4], [seed, seed, seed, other])
+
+    def test_no_node_is_learned_without_discovery_or_beyond_the_limit(self) -> None:
+        other = self.server((200, GO))
+        for discover, members in (False, [other]), (True, [self.down()] * 32 + [other]):
+            client = self.client(self.server((200, GO), problem(500, "internal"), members=members), discover=discover)
+            client.screen(name="Ann Lee")
+            self.assertRaises(Unavailable, client.screen, name="Ann Lee")
+        self.assertNotIn(other, self.sent("to"))
+
+    def test_saved_nodes_serve_the_next_process_with_the_same_seeds(self) -> None:
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "members")
+        options, failing = {"discover": True, "members_file": file}, problem(500, "internal")
+        seed = self.server((200, GO), failing, members=[other := self.server((200, GO))])
+        for _ in range(2):
+            self.client(seed, **options).screen(name="Ann Lee")
+        self.assertEqual(self.sent("to"), [seed, seed, other])
+        self.assertRaises(Unavailable, self.client(self.server(failing), **options).screen, name="Ann Lee")
+        for damaged in "", "[]", "[" * 100_000, json.dumps({"seeds": [seed], "members": 1}):
+            file.write_text(damaged)
+            self.assertRaises(Unavailable, self.client(seed, **options).screen, name="Ann Lee")
 
     def test_a_session_is_renewed_with_the_accepted_banner_until_log_off(self):
         first, second, ended = (200, {"session": "a"}), (200, {"session": "b"}), problem(401, "session-needed")

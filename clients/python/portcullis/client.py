@@ -12,12 +12,14 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass
 from enum import Enum, auto
 from os import PathLike
+from pathlib import Path
 from typing import Self
 
 from .answers import Banner, Change, Inspection, Json, Screening
 from .errors import OutcomeUnknown, PortcullisError, Unavailable
+from .nodes import Nodes
 from .request_ids import check_request_id, new_request_id
-from .transport import Endpoint, Failure
+from .transport import Failure
 
 File = str | PathLike[str]
 
@@ -89,30 +91,50 @@ class Client:
     timeout = 30.0
     attempt_timeout = 5.0
 
-    def __init__(self, endpoints: str | Sequence[str], tls: ssl.SSLContext, headers: dict[str, str]) -> None:
+    def __init__(
+        self,
+        endpoints: str | Sequence[str],
+        tls: ssl.SSLContext,
+        headers: dict[str, str],
+        *,
+        discover: bool = False,
+        members_file: File | None = None,
+    ) -> None:
         """Use `with_certificate` or `with_api_key`, unless you need a TLS context of your own."""
         addresses = [endpoints] if isinstance(endpoints, str) else endpoints
-        if not addresses:
-            raise ValueError("at least one endpoint is needed")
         for name, value in headers.items():
             if not (value and value.isascii() and value.isprintable()):
                 raise ValueError(f"{name}: must be printable ASCII, and not empty")
-        self._endpoints = [Endpoint(address, tls) for address in addresses]
+        self._nodes = Nodes(addresses, tls, discover=discover, file=Path(members_file) if members_file else None)
         self._headers = headers
-        self._current = 0
+        self._current = self._nodes.usable()[0]
+        self._was_partial = False
         self._accepted: str | None = None
         self._session: str | None = None
         self._logging_on = threading.Lock()
 
     @classmethod
     def with_certificate(
-        cls, nodes: str | Sequence[str], identity: Identity, *, ca: File, certificate: File, key: File
+        cls,
+        nodes: str | Sequence[str],
+        identity: Identity,
+        *,
+        ca: File,
+        certificate: File,
+        key: File,
+        discover: bool = True,
+        members_file: File | None = None,
     ) -> Self:
-        """A client of the nodes. A person must then `log_on`; a system need not."""
+        """A client of the nodes. A person must then `log_on`; a system need not.
+
+        With `discover` it learns the other core nodes, and calls them when `nodes` fail. `members_file` keeps their
+        addresses for the next process.
+        """
         tls = ssl.create_default_context(cafile=ca)
         tls.minimum_version = ssl.TLSVersion.TLSv1_3
         tls.load_cert_chain(certificate, key)
-        return cls(nodes, tls, {f"portcullis-{name}": value for name, value in asdict(identity).items()})
+        headers = {f"portcullis-{name}": value for name, value in asdict(identity).items()}
+        return cls(nodes, tls, headers, discover=discover, members_file=members_file)
 
     @classmethod
     def with_api_key(
@@ -242,7 +264,11 @@ class Client:
 
     def _send(self, path: str, request: Callable[[], Json], effect: Effect, end: float, renewals: int) -> Json:
         """Tries the endpoints in turn until one answers, `end` has come, or the call must not be repeated."""
-        count, at = len(self._endpoints), self._current
+        nodes, at = self._nodes, self._current
+        # After a partial answer, asking again reaches another node.
+        if self._was_partial or at not in nodes.usable():
+            self._was_partial = False
+            self._current = at = nodes.after(at, end)
         failures, lasting, pause, maybe_done = 0, 0, FIRST_PAUSE_SECONDS, False
         telling: Failure | None = None
         while True:
@@ -250,10 +276,10 @@ class Client:
             headers = self._headers | ({"portcullis-session": session} if session else {})
             limit = ATTEMPT_SECONDS_MAX if effect is Effect.UNSAFE else min(self.attempt_timeout, ATTEMPT_SECONDS_MAX)
             seconds = max(0.1, min(limit, end - time.monotonic()))
-            result = self._endpoints[at].post(path, json.dumps(body).encode(), headers, seconds)
+            learn = nodes.learn if nodes.wants_members() else None
+            result = at.post(path, json.dumps(body).encode(), headers, seconds, learn)
             if not isinstance(result, Failure):
-                # After a partial answer, asking again reaches another node.
-                self._current = (at + bool(result.get("partial"))) % count
+                self._current, self._was_partial = at, bool(result.get("partial"))
                 return result
             error = result.error
             maybe_done |= result.maybe_done and effect is not Effect.HARMLESS
@@ -268,13 +294,13 @@ class Client:
                 break
             # A rate limit is not evaded at another node.
             if error.code != "slow-down":
-                self._current = at = (at + 1) % count
+                self._current = at = nodes.after(at, end)
             if maybe_done and effect is Effect.UNSAFE:
                 break
             if telling is None or result.answered or not telling.answered:
                 telling = result
             failures, lasting = failures + 1, lasting + 1 if error.code in LASTING_CODES else 0
-            wait = result.wait
+            wait, count = result.wait, len(nodes.usable())
             if failures % count == 0:
                 wait, pause = max(wait, pause * random.uniform(0.5, 1)), min(2 * pause, PAUSE_SECONDS_MAX)
             if lasting >= count or time.monotonic() + wait >= end:

@@ -4,6 +4,7 @@ import http.client
 import ipaddress
 import json
 import ssl
+from collections.abc import Callable
 from contextlib import closing
 from dataclasses import dataclass
 from urllib.parse import urlsplit
@@ -13,6 +14,8 @@ from .errors import PortcullisError, Unavailable, error_class
 
 ANSWER_BYTES_MAX = 32 << 20
 CONNECT_SECONDS = 2.0
+# On a request it asks for the addresses of the core nodes, and on a successful answer it lists them.
+MEMBERS = "portcullis-members"
 # The node gives up first, so that its own error is heard.
 MARGIN_SECONDS = 0.5
 # After these the node may have made the change.
@@ -47,15 +50,35 @@ class Endpoint:
             raise ValueError(f"{address}: only a loopback address may be used without HTTPS")
         self.tls = tls if url.scheme == "https" else None
 
-    def post(self, path: str, body: bytes, headers: dict[str, str], seconds: float) -> Json | Failure:
-        """Uses a new connection, so that a failure to connect proves that nothing was sent."""
-        timeout, is_sent = min(seconds, CONNECT_SECONDS), False
+    def connection(self, seconds: float) -> http.client.HTTPConnection:
+        timeout = min(seconds, CONNECT_SECONDS)
         if self.tls is None:
-            connection = http.client.HTTPConnection(self.host, self.port or 80, timeout=timeout)
-        else:
-            connection = http.client.HTTPSConnection(self.host, self.port or 443, timeout=timeout, context=self.tls)
+            return http.client.HTTPConnection(self.host, self.port or 80, timeout=timeout)
+        return http.client.HTTPSConnection(self.host, self.port or 443, timeout=timeout, context=self.tls)
+
+    def is_reachable(self, seconds: float) -> bool:
+        """Whether it accepts a connection, with a certificate that we trust."""
+        try:
+            with closing(self.connection(seconds)) as connection:
+                connection.connect()
+        except (OSError, UnicodeError):
+            return False
+        return True
+
+    def post(
+        self,
+        path: str,
+        body: bytes,
+        headers: dict[str, str],
+        seconds: float,
+        learn: Callable[[str | None], None] | None = None,
+    ) -> Json | Failure:
+        """Uses a new connection, so that a failure to connect proves that nothing was sent. `learn` gets the nodes."""
+        connection, is_sent = self.connection(seconds), False
         deadline = str(max(1, int(seconds * 1000)))
         headers = headers | {"content-type": "application/json", "portcullis-deadline-ms": deadline}
+        if learn:
+            headers[MEMBERS] = "1"
         try:
             with closing(connection):
                 connection.connect()
@@ -63,6 +86,8 @@ class Endpoint:
                 is_sent = True
                 connection.request("POST", f"/v1/{path}", body, headers)
                 with connection.getresponse() as response:
+                    if learn and response.status == 200:
+                        learn(response.getheader(MEMBERS))
                     return self.read(response.status, response.read(ANSWER_BYTES_MAX))
         except (OSError, http.client.HTTPException) as error:
             is_tls = isinstance(error, ssl.SSLError) and not isinstance(error, ssl.SSLEOFError)

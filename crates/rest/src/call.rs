@@ -10,11 +10,12 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use http_body_util::{BodyExt, Full, Limited, StreamBody};
 use hyper::body::Frame;
-use hyper::header::{CONTENT_TYPE, HeaderMap};
+use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::http::uri::PathAndQuery;
 use hyper::{Request, Response, StatusCode};
 use model::base::limits::{DEADLINE_MAX_MS, MESSAGE_BYTES_MAX};
 use prost_reflect::{DynamicMessage, MessageDescriptor, MethodDescriptor};
+use proto::metadata::MEMBERS;
 use proto::transport::{LargeBody, SMALL_BODY_BYTES_MAX};
 use tokio::sync::{Mutex, Semaphore, oneshot};
 use tokio::time::{Instant, timeout_at};
@@ -89,7 +90,11 @@ pub async fn make(
         }
         answer.map_err(|status| read_problem.try_recv().unwrap_or_else(|_| status.into()))?
     };
-    Ok(json::response(StatusCode::OK, JSON, Full::new(json::line(answer.get_ref())?)))
+    let mut response = json::response(StatusCode::OK, JSON, Full::new(json::line(answer.get_ref())?));
+    if let Some(members) = answer.metadata().get(MEMBERS).and_then(|it| HeaderValue::from_bytes(it.as_bytes()).ok()) {
+        response.headers_mut().insert(MEMBERS, members);
+    }
+    Ok(response)
 }
 
 /// Requires a JSON content type. A cross-site form cannot send one, so it cannot make a browser call the API with its

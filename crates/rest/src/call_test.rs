@@ -79,7 +79,11 @@ fn screen(
     let arrived =
         [Some(question.name), metadata_of(metadata::USER), metadata_of("grpc-timeout"), metadata_of("cookie"), remote];
     let warnings = arrived.into_iter().flatten().map(|text| v1::Warning { text, ..Default::default() }).collect();
-    Ok(tonic::Response::new(answer_of(method, &v1::ScreenResponse { warnings, ..Default::default() })))
+    let mut answer = tonic::Response::new(answer_of(method, &v1::ScreenResponse { warnings, ..Default::default() }));
+    if request.metadata().contains_key(metadata::MEMBERS) {
+        answer.metadata_mut().insert(metadata::MEMBERS, "a:1,b:2".parse().expect("text"));
+    }
+    Ok(answer)
 }
 
 fn batch(method: &MethodDescriptor, row: DynamicMessage) -> Result<DynamicMessage, Status> {
@@ -113,6 +117,13 @@ async fn a_call_arrives_with_its_connection_our_headers_and_its_deadline_and_not
     assert_eq!((status, json!(arrived)), (200, json!(["Пётр", "officer", "250000u", "there"])));
     assert_eq!((&lines[0]["hits"], &lines[0]["partial"]), (&json!([]), &json!(false)), "empty fields are sent");
     assert_eq!(headers["cache-control"], "no-store");
+}
+
+#[tokio::test]
+async fn an_answer_names_the_members_if_the_request_asks() {
+    let (_, headers, _) = ask(post(SCREEN, JSON).header(metadata::MEMBERS, "1"), "{}").await;
+    assert_eq!(headers[metadata::MEMBERS], "a:1,b:2");
+    assert!(!ask(post(SCREEN, JSON), "{}").await.1.contains_key(metadata::MEMBERS));
 }
 
 #[tokio::test]

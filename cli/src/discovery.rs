@@ -8,6 +8,8 @@ use cli_base::error::CliError;
 use cli_base::output::note;
 use client::{Client, ClientError, Config, Discovery, Members, Turns};
 use futures_util::future::join_all;
+use model::base::ids::NodeId;
+use model::cluster::overview::Place;
 
 use crate::install::site;
 
@@ -16,6 +18,9 @@ const VARIABLE: &str = "PORTCULLIS_DISCOVERY";
 pub(crate) const MEMBERS_FILE: &str = "PORTCULLIS_MEMBERS_FILE";
 /// Set by `serve`: `source refresh` refreshes nothing, and keeps its context's list of nodes current until it is stopped.
 pub(crate) const ONLY_LEARNS: &str = "PORTCULLIS_ONLY_LEARNS";
+/// Set by `serve`: the id of the node that it runs, if it runs one.
+pub(crate) const BESIDE_NODE: &str = "PORTCULLIS_BESIDE_NODE";
+const HOST_NAME_FILE: &str = "/proc/sys/kernel/hostname";
 
 fn is_on(setting: Option<&OsStr>, config: &Config) -> Result<bool, CliError> {
     match setting.map(OsStr::to_string_lossy).as_deref() {
@@ -57,6 +62,14 @@ pub(crate) fn for_server(client: &Client) -> Result<Client, CliError> {
     };
     tokio::spawn(client.keep_learning());
     Ok(client)
+}
+
+/// Lets `status` count this portal, authority or refresh, for as long as the process runs.
+pub(crate) fn announce(client: &Client) {
+    let node = std::env::var(BESIDE_NODE).ok().and_then(|id| id.parse().ok()).map(|id| Place::Node(NodeId(id)));
+    let host = || Place::host(std::fs::read_to_string(HOST_NAME_FILE).ok()?.trim()).ok();
+    // All parts without a usable host name count as one place.
+    tokio::spawn(client.keep_announcing(node.or_else(host).unwrap_or_else(|| Place::Host("unknown".into()))));
 }
 
 /// A client of each current member. Endpoints that are left out are named on stderr.

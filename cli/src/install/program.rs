@@ -22,6 +22,14 @@ use crate::{child, discovery};
 const LINE_BYTES_MAX: u64 = 64 << 10;
 /// The last lines of stderr that are kept, to say why a process exited.
 const TAIL_LINES: usize = 12;
+/// The variables that make a node found or join a cluster. Under `serve`, only the configuration decides that.
+const START_VARIABLES: [&str; 5] = [
+    "PORTCULLIS_JOIN",
+    "PORTCULLIS_CLUSTER_ID",
+    "PORTCULLIS_INITIAL_MEMBERS",
+    "PORTCULLIS_RECORDS_GROUPS",
+    "PORTCULLIS_FOUNDING_FILE",
+];
 
 #[derive(Debug, Clone)]
 pub(super) struct Program {
@@ -33,6 +41,8 @@ pub(super) struct Program {
     /// User and group.
     user: Option<(u32, u32)>,
     only_learns: bool,
+    /// The id of the node in the same configuration.
+    beside: Option<String>,
 }
 
 /// How a process exited.
@@ -55,7 +65,8 @@ impl Program {
             own_program()?
         };
         let (kind, folder) = (section.kind, Folder(config.dir.clone()));
-        Ok(Self { label: kind.name().to_string(), kind, path, arguments, folder, user: None, only_learns: false })
+        let (label, beside) = (kind.name().to_string(), config.section(Kind::Node).and_then(|it| it.text("node-id")));
+        Ok(Self { label, kind, path, arguments, folder, user: None, only_learns: false, beside })
     }
 
     /// Applies the section's `run-as`, and gives the section's folder to that user.
@@ -95,7 +106,11 @@ impl Program {
         command.args(&self.arguments).current_dir(&self.folder.0).stdout(Stdio::piped()).stderr(Stdio::piped());
         command.env_remove("PORTCULLIS_CONTEXT").env(child::SUPERVISED, "1");
         command.env(discovery::MEMBERS_FILE, self.folder.of(self.kind).join(site::MEMBERS));
+        command.env(discovery::BESIDE_NODE, self.beside.as_deref().unwrap_or_default());
         command.env_remove(discovery::ONLY_LEARNS).envs(self.only_learns.then_some((discovery::ONLY_LEARNS, "1")));
+        for name in START_VARIABLES {
+            command.env_remove(name);
+        }
         // Only the node may have the object store's credentials.
         if self.label != Kind::Node.name() {
             for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("AWS_")) {

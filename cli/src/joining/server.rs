@@ -1,4 +1,4 @@
-//! The authority, which issues and renews the certificates of nodes and services. It is the only process that reads the
+//! The authority, which issues and renews the certificates of nodes and services. No other kind of process reads the
 //! CA's key. It issues nothing that the cluster has not allowed and audited. Everything runs in one task, so that
 //! unauthenticated clients can occupy at most one CPU core.
 
@@ -25,10 +25,13 @@ use rcgen::PublicKey;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 
+use super::grant::{Granted, Grantor, Requests};
+use super::peers::{AUTHORITIES_MAX, Peers};
 use super::settings::Source;
 use super::split_address;
-use super::token::{JoinKey, KEY_FILE};
+use super::token::{JoinKey, KEY_FILE, Service};
 use super::wire::{self, Answer, EXCHANGE, Joined, REQUEST_BYTES_MAX, Request};
+use crate::install::ports::{self, Ports};
 use crate::pki::Authority;
 use crate::pki::requests::{certificates_in, digest_of, key_of, text_of};
 
@@ -52,7 +55,7 @@ struct Limits {
     all_joins: Buckets<()>,
     /// Renewal requests, by the certificate's name.
     renewals: Buckets<String>,
-    /// Certificates issued by renewal, by name; limited because each one adds a row to the ledger.
+    /// Certificates issued by renewal or for a joiner's services, by name; limited because each one adds a row to the ledger.
     certificates: Buckets<String>,
 }
 
@@ -73,6 +76,7 @@ pub(crate) struct Server {
     dir: PathBuf,
     source: Source,
     announcement: v1::JoinAuthority,
+    peers: Peers,
     client: Client,
     entropy: SystemEntropy,
     acceptor: RefCell<Acceptor>,
@@ -91,7 +95,7 @@ impl Server {
         JoinKey::provide(dir, &entropy)?;
         let (identity, acceptor) = new_identity(&authority, [SystemClock.now(); 2], &entropy)?;
         let (authorities, revoked) = (authority.certificate(), vec![authority.list()]);
-        let ca_sha256 = certificates_in(&authorities)?[0].sha256.to_vec();
+        let ca_sha256 = certificates_in(&authorities)?[0].sha256;
         let files = Files { certificate: identity.clone(), key: identity, authorities, revoked };
         let network =
             Secured::over(Arc::new(Tcp), Settings { files, look_every: CHECK_INTERVAL, clock: Arc::new(SystemClock) });
@@ -105,10 +109,14 @@ impl Server {
         crate::install::site::share_members(&members, &client.config().endpoints);
         let client = client.with_discovery(Discovery::SavedIn(members));
         tokio::spawn(client.keep_learning());
+        if crate::child::is_supervised() {
+            crate::discovery::announce(&client);
+        }
         Ok(Self {
             dir: dir.to_path_buf(),
             source,
-            announcement: v1::JoinAuthority { address, ca_sha256 },
+            peers: Peers::open(dir, address.clone(), ca_sha256),
+            announcement: v1::JoinAuthority { address, ca_sha256: ca_sha256.to_vec() },
             client,
             entropy,
             acceptor: RefCell::new(acceptor),
@@ -120,7 +128,7 @@ impl Server {
 
     /// Never returns.
     pub(crate) async fn serve(&self, listener: TcpListener) {
-        tokio::join!(self.keep_accepting(listener), self.keep_announced());
+        tokio::join!(self.keep_accepting(listener), self.keep_announced(), self.peers.keep_pulling());
     }
 
     async fn keep_accepting(&self, listener: TcpListener) {
@@ -158,9 +166,11 @@ impl Server {
                 note(format!("warning: the authority cannot announce itself to the cluster: {fault}"));
             }
             last_fault = fault;
-            sleep(pause).await;
+            // The authority that has stopped answering may be the one that the cluster names.
+            let has_lost_peer = timeout(pause, self.peers.loss()).await.is_ok();
+            is_announced &= !has_lost_peer;
             // Back off after a refusal, since each one is audited.
-            pause = if is_unavailable { RETRY } else { (pause * 2).min(CHECK_INTERVAL) };
+            pause = if is_unavailable || has_lost_peer { RETRY } else { (pause * 2).min(CHECK_INTERVAL) };
         }
     }
 
@@ -175,7 +185,7 @@ impl Server {
         if is_due(clocks()) {
             // This machine's clock may have stepped. Any response carries the cluster's time; without one, the local
             // clock is used.
-            drop(self.client.announce_authority(self.announcement.clone()).await);
+            drop(self.client.join_authority().await);
         }
         let now = clocks();
         if is_due(now) {
@@ -184,9 +194,22 @@ impl Server {
             (*issued_at, *is_announced) = (now, false);
         }
         if !*is_announced {
-            self.client.announce_authority(self.announcement.clone()).await?;
+            self.announce().await?;
             *is_announced = true;
         }
+        Ok(())
+    }
+
+    /// The cluster names one authority to its clients. This one takes that place, unless another one that answers has it.
+    async fn announce(&self) -> Result<(), CliError> {
+        let named = self.client.join_authority().await?;
+        if named.ca_sha256 == self.announcement.ca_sha256 && named.address != self.announcement.address {
+            self.peers.add(&named.address);
+            if self.peers.pull(&named.address).await {
+                return Ok(());
+            }
+        }
+        self.client.announce_authority(self.announcement.clone()).await?;
         Ok(())
     }
 
@@ -226,10 +249,10 @@ impl Server {
         from: IpAddr,
     ) -> Result<Answer, CliError> {
         match request {
-            Request::Join { secret, request, free_ports } => {
+            Request::Join { secret, request, free_ports, services } => {
                 self.limit(|limits, now| limits.joins.take(&from, now, 0))?;
                 self.limit(|limits, now| limits.all_joins.take(&(), now, 0))?;
-                let joined = self.join(&secret, &proved_key(&request)?, from, free_ports).await;
+                let joined = self.join(&secret, &proved_key(&request)?, from, free_ports, services).await;
                 match &joined {
                     Ok(joined) => note(format!("issued the certificate of node {} at {}", joined.node, joined.address)),
                     Err(error) => note(format!("no certificate for a joiner at {from}: {error}")),
@@ -248,11 +271,14 @@ impl Server {
                 }
                 Ok(Answer::Renewed { certificate: renewed? })
             }
-            Request::List { number } => {
+            Request::List { number, sha256 } => {
                 let list = text_of(&self.dir.join("revoked.pem"))?;
-                let is_known = RevocationList::only_in(&list).is_some_and(|list| list.number == number);
-                Ok(Answer::List { list: (!is_known).then_some(list) })
+                let is_known = RevocationList::only_in(&list).is_some_and(|list| {
+                    list.number == number && sha256.is_none_or(|held| held == wire::digest_of_list(&list))
+                });
+                Ok(Answer::List { list: (!is_known).then_some(list), authorities: self.peers.addresses() })
             }
+            Request::Ledger { from, sha256 } => self.peers.answer(client_certificate.as_ref(), &from, sha256),
         }
     }
 
@@ -262,6 +288,7 @@ impl Server {
         key: &PublicKey,
         from: IpAddr,
         free_ports: Vec<u16>,
+        services: Option<Requests>,
     ) -> Result<Joined, CliError> {
         let _turn = self.joining.lock().await;
         // The caller is not authenticated yet, so errors must reveal nothing about this machine's files.
@@ -286,7 +313,43 @@ impl Server {
             authority.certify_joiner(NodeId(node), host, key, self.client.cluster_time(), &self.entropy)?;
         let v1::JoinSite { region, zone, port } = site.unwrap_or_default();
         let (ca, revoked) = (text_of(&authority.certificate())?, text_of(&authority.list())?);
-        Ok(Joined { node, address, region, zone, port, members, certificate, ca, revoked, inherited })
+        let granted = match services {
+            Some(requests) => self.grant(&mut authority, Service::allowed_by(secret), &address, &port, &requests)?,
+            None => Granted::default(),
+        };
+        let authorities = self.peers.addresses();
+        Ok(Joined { node, address, region, zone, port, members, certificate, ca, revoked, inherited, granted, authorities })
+    }
+
+    /// The services of the joiner whose node has this address and this port of entry.
+    fn grant(
+        &self,
+        authority: &mut Authority,
+        mut allowed: Vec<Service>,
+        node: &str,
+        port: &str,
+        requests: &Requests,
+    ) -> Result<Granted, CliError> {
+        let Some(installation) = self.source.installation()?.filter(|_| !allowed.is_empty()) else {
+            return Ok(Granted::default());
+        };
+        // A joiner can repeat its request until it is admitted.
+        self.limit(|limits, now| limits.certificates.take(&node.to_string(), now, 0))?;
+        let (host, api_port) = split_address(node).ok_or_else(wire::unexpected)?;
+        let peer = ports::address(host, Ports::starting_at(api_port).authority);
+        let is_full = port.is_empty() && allowed.contains(&Service::Authority) && !self.peers.has_room_for(&peer);
+        allowed.retain(|service| !is_full || *service != Service::Authority);
+        let (dir, now) = (self.dir.as_path(), self.client.cluster_time());
+        let grantor = Grantor { installation: &installation, dir, authority, now, entropy: &self.entropy };
+        let mut granted = grantor.grant(&allowed, port, requests);
+        if is_full {
+            granted.warnings.push(format!("this node gets no [authority]: the cluster has {AUTHORITIES_MAX} already"));
+        }
+        if granted.authority.is_some() {
+            note(format!("gave the CA's key to the node at {node}"));
+            self.peers.add(&peer);
+        }
+        Ok(granted)
     }
 
     async fn renew(&self, present: &Details, key: &PublicKey) -> Result<String, CliError> {

@@ -109,6 +109,7 @@ impl Services {
         tasks.spawn(trust.clone().keep_measuring(parts.stopping.clone()).boxed());
         serve_backup_ages(&parts.groups, parts.backups.clone());
         let overview = Arc::new(OverviewService {
+            gate: parts.gate.clone(),
             groups: parts.groups.clone(),
             island: parts.island.clone(),
             metrics: parts.metrics.clone(),
@@ -139,6 +140,7 @@ impl Services {
             inspector: core.inspector.clone(),
             dispositions: core.dispositions.clone(),
             history: core.history.clone(),
+            rescreening: Arc::default(),
         });
         tasks.spawn((*islands).clone().keep_delivering(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_rescreening(node.clone()).boxed());

@@ -94,6 +94,7 @@ impl Services {
             resets: accounts.users.resets_server(),
             retention: retention.retention.retention_server(),
             roles: accounts.users.roles_server(),
+            running_parts: admin.overview.running_parts_server(),
             safety_alerts: cases.alerts.safety_alerts_server(),
             screening: core.screening.screening_server(),
             secondary: cases.cases.secondary_server(),

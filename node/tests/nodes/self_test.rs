@@ -313,3 +313,14 @@ fn status_is_degraded_while_a_node_is_short_of_memory() {
     problem(&cluster, "memory", &[3]);
     assert_eq!(call(&cluster, 2, "Overview/Get", json!({}))["state"], "degraded");
 }
+
+#[test]
+fn status_counts_no_part_that_lacks_a_fitting_certificate() {
+    let cluster = Cluster::start();
+    assert_eq!(call(&cluster, 1, "RunningParts/Announce", json!({"host": "web-1"}))["kind"], "");
+    let refused = call_as(&cluster, 1, ["CBP", "test"], "RunningParts/Announce", json!({"host": "web 1"}));
+    assert!(refused.get("error").is_some(), "{refused}");
+    let status = call(&cluster, 1, "RunningParts/Get", json!({}));
+    assert_eq!(status["parts"], json!([]));
+    assert_eq!(status["failures_tolerated"], status["overview"]["failures_tolerated"]);
+}

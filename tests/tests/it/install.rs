@@ -115,7 +115,11 @@ fn one_node_is_founded_once_and_serve_keeps_its_sections_running() {
     assert_eq!(site.run(&["register", "controls"]).ok().json()["controls"]["need-to-know"], true);
     assert_eq!(site.run_in(&dir.join("refresh"), &["whoami"]).ok().json()["functions"].as_array().unwrap().len(), 2);
     site.run(&["backup", "now"]).ok();
-    site.run(&["status"]).ok();
+    wait_for("status counts the portal, the authority and the refresh", Duration::from_secs(60), || {
+        let parts = site.run(&["status"]).ok().json()["parts"].take();
+        let is_counted = |kind| json!({"kind": kind, "running": ["node 1"], "failures_tolerated": 0});
+        (parts == json!(["portal", "authority", "refresh"].map(is_counted))).then_some(())
+    });
 
     // An administrator's folder still works after it is moved out of the installation.
     let handed_over = dir.with_file_name("bob");

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use portcullis_tests::{Cli, Playground, PlaygroundOptions, metric, wait_for};
+use portcullis_tests::{Cli, Installation, Playground, PlaygroundOptions, metric, wait_for};
 use serde_json::{Value, json};
 
 use crate::playground::column;
@@ -28,6 +28,7 @@ fn status_counts_failures_down_and_commands_outlive_the_endpoints_of_their_conte
     let cli = playground.cli_with(&context.path);
     let status = status_when(&cli, 0, &[]);
     assert_eq!((&status["state"], &status["failures_tolerated"]), (&json!("healthy"), &json!(1)), "{status}");
+    assert_eq!((&status["group_failures_tolerated"], &status["parts"]), (&json!(1), &json!([])), "{status}");
     assert_eq!(status["limiting_groups"], json!(["directory", "records-0", "audit-0"]));
     assert_eq!(status["critical_zones"], json!(["local/default"]));
     assert_eq!(status["repair"], json!({"state": "on", "dead": [], "moving": null}));
@@ -73,4 +74,33 @@ fn status_counts_failures_down_and_commands_outlive_the_endpoints_of_their_conte
     let status = status_when(&cli, 4, &["no-quorum", "node-down", "no-signers"]);
     assert_eq!((&status["node"], &status["failures_tolerated"]), (&json!(4), &json!(-1)), "{status}");
     assert_eq!(status["problems"][0]["nodes"], json!([2, 3]));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn status_counts_the_parts_beside_each_node_until_they_stop() {
+    let mut first = Installation::init(&["--controls", "off"]);
+    first.serve();
+    let cli = first.cli();
+    let expect = |nodes: &[u64], tolerated: i32| {
+        let places = Vec::from_iter(nodes.iter().map(|node| format!("node {node}")));
+        wait_for(&format!("all parts run at {places:?}"), SOON * 2, || {
+            let status = cli.run(&["status"]).lines().pop()?;
+            println!("{status}");
+            let has_parts = column(&status["parts"], "kind") == json!(["portal", "authority", "refresh"])
+                && column(&status["parts"], "running") == json!([places, places, places]);
+            (has_parts && status["failures_tolerated"] == tolerated).then_some(())
+        });
+    };
+    expect(&[1], 0);
+
+    let mut others = [Installation::empty(), Installation::empty()];
+    for other in &mut others {
+        other.run(&["join", cli.json(&["node", "add"])["token"].as_str().unwrap()]).ok();
+        other.serve();
+    }
+    expect(&[1, 2, 3], 1);
+
+    others[1].kill();
+    expect(&[1, 2], 0);
 }

@@ -19,7 +19,7 @@ Exit codes: 0 healthy or only warnings; 1 degraded; 4 the cluster does not serve
 JSON: {"state","node","connected","failures_tolerated","limiting_groups","critical_zones","critical_regions",
        "backup":{"oldest_group"|null,"age_seconds","missing","unknown"},"repair":{"state","dead","moving"|null},
        "problems":[{"severity","code","text","next_step","groups","nodes"}],"groups":[...],"nodes":[...],
-       "self_test":{"nodes":[...]}|null}"#;
+       "self_test":{"nodes":[...]}|null,"group_failures_tolerated","parts":[{"kind","running","failures_tolerated"}]}"#;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -30,18 +30,22 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(globals: &Globals, Command::Status: Command) -> Result<(), CliError> {
     let client = globals.client_for(Function::ClusterStatus)?;
-    let (overview, self_test) = tokio::join!(client.overview(), client.self_test());
-    let overview = match overview {
+    let (answer, self_test) = tokio::join!(client.overview_with_parts(), client.self_test());
+    let v1::RunningPartsResponse { overview, failures_tolerated, parts } = match answer {
         Err(error) if error.is_unknown_call() => {
             return Err(CliError::Failed("the node's version lacks this command; use `portcullis doctor`".into()));
         }
         answer => answer?,
     };
+    let overview = overview.unwrap_or_default();
     // Ignore a failed `self_test` call: the overview already lists the self-test's problems, so only the times of its
     // runs are then missing.
     let (mut json, self_test) = (messages::to_json(&overview)?, self_test.ok());
     json["self_test"] = self_test.as_ref().map(messages::to_json).transpose()?.into();
-    globals.output.show(&json, |_| to_text(&overview, self_test.as_ref()))?;
+    json["failures_tolerated"] = failures_tolerated.into();
+    json["group_failures_tolerated"] = overview.failures_tolerated.into();
+    json["parts"] = messages::to_json(&parts)?;
+    globals.output.show(&json, |_| to_text(&overview, failures_tolerated, &parts, self_test.as_ref()))?;
     outcome(&overview.state)
 }
 
@@ -61,10 +65,20 @@ fn outcome(state: &str) -> Result<(), CliError> {
     }
 }
 
-fn to_text(overview: &v1::OverviewResponse, self_test: Option<&v1::SelfTestResponse>) -> String {
+/// `tolerated` counts the groups and the parts.
+fn to_text(
+    overview: &v1::OverviewResponse,
+    tolerated: i32,
+    parts: &[v1::RunningPart],
+    self_test: Option<&v1::SelfTestResponse>,
+) -> String {
     let limiting = overview.limiting_groups.join(", ");
     let failures = match overview.failures_tolerated {
         ..0 => format!("none; no quorum in {limiting}"),
+        count if tolerated < count => {
+            let kinds = parts.iter().filter(|it| it.failures_tolerated == tolerated).map(|it| it.kind.as_str());
+            format!("{tolerated} (limited by {}; the groups tolerate {count})", Vec::from_iter(kinds).join(", "))
+        }
         count if overview.limiting_groups.len() == overview.groups.len() => format!("{count} (every group)"),
         count => format!("{count} (limited by {limiting})"),
     };
@@ -81,6 +95,7 @@ fn to_text(overview: &v1::OverviewResponse, self_test: Option<&v1::SelfTestRespo
         ("Loss of a zone", survives(&overview.critical_zones)),
         ("Loss of a region", survives(&overview.critical_regions)),
         ("Nodes", nodes(&overview.nodes)),
+        ("Other parts", running(parts)),
         ("Groups", format!("{complete} of {} fully replicated", overview.groups.len())),
         ("Automatic repair", repair(&overview.repair.clone().unwrap_or_default())),
         ("Last backup", backup(&overview.backup.clone().unwrap_or_default())),
@@ -103,6 +118,11 @@ fn nodes(nodes: &[v1::OverviewNode]) -> String {
         (!all.is_empty()).then(|| format!("{up} of {} {what} nodes up", all.len()))
     };
     Vec::from_iter(count(false, "core").into_iter().chain(count(true, "port"))).join(", ")
+}
+
+fn running(parts: &[v1::RunningPart]) -> String {
+    let counts = Vec::from_iter(parts.iter().map(|it| format!("{}: {} running", it.kind, it.running.len())));
+    if counts.is_empty() { "none seen".to_string() } else { counts.join(", ") }
 }
 
 fn repair(repair: &v1::OverviewRepair) -> String {
@@ -139,8 +159,21 @@ mod tests {
     #[test]
     fn a_node_from_before_a_restore_shows_nothing_of_the_old_cluster() {
         let problems = vec![v1::OverviewProblem { code: CLUSTER_RESTORED.into(), ..Default::default() }];
-        let text = to_text(&v1::OverviewResponse { problems, ..Default::default() }, None);
+        let text = to_text(&v1::OverviewResponse { problems, ..Default::default() }, 0, &[], None);
         assert!(text.contains(CLUSTER_RESTORED) && !text.contains("Last backup"), "{text}");
+    }
+
+    #[test]
+    fn the_text_names_the_part_that_tolerates_less_than_the_groups() {
+        let part = |kind: &str, failures_tolerated: i32| v1::RunningPart {
+            kind: kind.into(),
+            running: vec![String::new(); failures_tolerated as usize + 1],
+            failures_tolerated,
+        };
+        let overview = v1::OverviewResponse { failures_tolerated: 1, ..Default::default() };
+        let text = to_text(&overview, 0, &[part("portal", 0), part("refresh", 2)], None);
+        assert!(text.contains("0 (limited by portal; the groups tolerate 1)"), "{text}");
+        assert!(text.contains("portal: 1 running, refresh: 3 running"), "{text}");
     }
 
     #[test]
@@ -162,6 +195,8 @@ mod tests {
                 problems: vec![v1::OverviewProblem { next_step: "Start it".into(), ..Default::default() }],
                 ..Default::default()
             },
+            0,
+            &[],
             None,
         );
         for part in [

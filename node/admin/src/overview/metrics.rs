@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use model::cluster::overview::{Backup, Overview};
+use model::cluster::overview::{Backup, NodeState, Overview};
 use tokio_util::sync::CancellationToken;
 
 use super::observe::{self, Ports};
@@ -36,7 +36,12 @@ impl OverviewService {
             return None;
         }
         let observed = observe::cluster(&self.groups, Ports::LeftOut).await;
-        let observed = observed.inspect_err(|error| tracing::debug!(%error, "the cluster was not measured")).ok()?;
+        let mut observed =
+            observed.inspect_err(|error| tracing::debug!(%error, "the cluster was not measured")).ok()?;
+        // A node of an earlier release would fail the call each time.
+        if observed.nodes.values().all(|node| node.state != NodeState::Up || node.owes_report) {
+            observe::add_reports(&mut observed, &self.self_test).await;
+        }
         Some(Overview::of(&observed))
     }
 
@@ -51,5 +56,6 @@ impl OverviewService {
             (*id, [Some(tolerated(group.tolerates()).into()), Some(group.missing() as i64), backed_up])
         });
         gauges.set(rows.collect());
+        gauges.set_parts(|kind| Some(overview?.parts.get(&kind)?.running.len()));
     }
 }

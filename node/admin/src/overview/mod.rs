@@ -3,6 +3,7 @@
 
 mod metrics;
 mod observe;
+mod parts;
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use model::storage::tables::REPAIR;
 use node_core::audit::Released;
 use node_core::audit::island::Island;
 use node_core::backup::can_be_approved;
-use node_core::gate::{Admitted, Need};
+use node_core::gate::{Admitted, Gate, Need};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::services::monitoring::Metrics;
@@ -34,6 +35,7 @@ pub(crate) use observe::serve_backup_ages;
 /// Serves `portcullis status`.
 #[derive(Clone)]
 pub struct OverviewService {
+    pub(crate) gate: Arc<Gate>,
     pub(crate) groups: Groups,
     pub(crate) island: Option<Island>,
     pub(crate) metrics: Arc<Metrics>,
@@ -50,6 +52,11 @@ rpcs! { overview_server::Overview for OverviewService, |service, admitted, call,
 
 impl OverviewService {
     async fn overview(&self, admitted: &Admitted) -> Result<Released<message::OverviewResponse>, ApiError> {
+        let (_, response) = self.judge(admitted).await?;
+        Ok(Released::without_record_data(response))
+    }
+
+    async fn judge(&self, admitted: &Admitted) -> Result<(Overview, message::OverviewResponse), ApiError> {
         let router = self.groups.router();
         if router.was_removed() || !self.groups.members()?.contains_key(&router.me()) {
             let reason = "this node is not a member of the cluster; try another node".to_string();
@@ -86,12 +93,13 @@ impl OverviewService {
             dead: repair.dead.iter().map(|node| node.0).collect(),
             moving: repair.current(applied.as_ref()).map(ToString::to_string).unwrap_or_default(),
         };
-        Ok(Released::without_record_data(message::OverviewResponse {
+        let answer = message::OverviewResponse {
             repair: Some(repair),
             node: router.me().0,
             connected: is_connected(&self.groups),
             ..response(&observed, &overview)
-        }))
+        };
+        Ok((overview, answer))
     }
 }
 

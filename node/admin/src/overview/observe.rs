@@ -19,6 +19,7 @@ use proto::peer::DescribeReply;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
+use tokio::time::Instant;
 
 /// How long a node may take to answer each call.
 const PROBE: Duration = Duration::from_secs(1);
@@ -119,9 +120,10 @@ async fn member(
     (node, ObservedNode { replicas, backups, ailments, owes_report, ..ObservedNode::new(address, site, state) })
 }
 
-/// Fetches the self-reports of the nodes that are up.
+/// Fetches the self-reports of the nodes that are up. This node remembers the parts in them, so that it notices their
+/// loss even if the only node that they called is lost with them.
 pub(super) async fn add_reports(observed: &mut Observed, self_test: &SelfTest) {
-    let mut calls = Vec::new();
+    let (mut calls, asked) = (Vec::new(), Instant::now());
     for (id, node) in observed.nodes.iter_mut().filter(|(_, node)| node.state == NodeState::Up) {
         calls.push(async move {
             let report = tokio::time::timeout(PROBE, self_test.report_of((*id, node.address.clone()), false, PROBE));
@@ -129,6 +131,10 @@ pub(super) async fn add_reports(observed: &mut Observed, self_test: &SelfTest) {
         });
     }
     join_all(calls).await;
+    for report in observed.nodes.values().filter_map(|node| node.report.as_ref()) {
+        self_test.heard_parts.note(report.parts.iter().cloned(), asked);
+    }
+    observed.parts = self_test.heard_parts.all();
 }
 
 /// The age of a node's backup of each group. If the node cannot be asked for ages, the groups that `reply` lists as

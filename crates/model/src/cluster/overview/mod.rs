@@ -4,12 +4,14 @@
 mod conditions;
 #[cfg(test)]
 mod overview_test;
+mod parts;
 mod problems;
 mod reports;
 mod screening_profile;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use parts::{PartKind, PartOverview, Place, Sighting, Sightings};
 pub use problems::{CLUSTER_RESTORED, Problem, State};
 pub use reports::{NodeCondition, NodeReport, PassCounts, RecordCounts, SelfTestReport};
 
@@ -115,6 +117,8 @@ pub struct Observed {
     pub is_trust_unreadable: bool,
     /// The sources of all agencies that need attention.
     pub sources: Vec<(Trouble, SourceList)>,
+    /// The portals, authorities and refreshes of the core, each once.
+    pub parts: Vec<Sighting>,
 }
 
 /// The verdict on one group.
@@ -146,6 +150,8 @@ impl GroupOverview {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Overview {
     pub groups: BTreeMap<GroupId, GroupOverview>,
+    /// The kinds of part that run, or ran within the last day.
+    pub parts: BTreeMap<PartKind, PartOverview>,
     /// The zones, as `REGION/ZONE`, without which some group has no quorum.
     pub critical_zones: BTreeSet<String>,
     /// The regions without which some group has no quorum.
@@ -161,6 +167,7 @@ impl Overview {
             critical_zones: observed.critical(&groups, |site| format!("{}/{}", site.region, site.zone)),
             critical_regions: observed.critical(&groups, |site| site.region.clone()),
             groups,
+            parts: parts::assess(&observed.parts),
             problems: Vec::new(),
         };
         overview.problems = problems::find(observed, &overview);
@@ -172,7 +179,13 @@ impl Overview {
         self.problems.iter().map(|problem| problem.severity).max().unwrap_or(State::Healthy)
     }
 
-    /// How many more nodes may fail, whichever they are. None if a group has no quorum.
+    /// How many more machines may fail, whichever they are, before a group or a kind of part is lost. None if a group
+    /// has no quorum.
+    pub fn tolerates_with_parts(&self) -> Option<usize> {
+        Some(self.parts.values().map(PartOverview::tolerates).fold(self.tolerates()?, usize::min))
+    }
+
+    /// How many more nodes may fail, whichever they are, before a group is lost. None if a group has no quorum.
     pub fn tolerates(&self) -> Option<usize> {
         self.groups.values().map(GroupOverview::tolerates).min().flatten()
     }

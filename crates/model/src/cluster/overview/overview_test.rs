@@ -219,6 +219,39 @@ fn backups_that_nobody_could_restore_are_a_warning() {
     assert_eq!((overview.state(), codes(&overview)), (State::Warning, vec!["no-signers"]));
 }
 
+/// The verdict with portals beside nodes 1, 2 and so on, which announced themselves this many seconds ago.
+fn with_portals(ages: &[u64], fault: impl FnOnce(&mut Observed)) -> Overview {
+    let portal = |(node, age): (u64, &u64)| Sighting {
+        kind: PartKind::Portal,
+        place: Place::Node(NodeId(node)),
+        age_ms: age * 1_000,
+    };
+    after(|it| {
+        it.parts = (1..).zip(ages).map(portal).collect();
+        fault(it);
+    })
+}
+
+#[test]
+fn a_single_portal_tolerates_no_failure_and_none_left_is_degraded() {
+    let verdict = |ages: &[u64]| {
+        let overview = with_portals(ages, |_| {});
+        assert_eq!(overview.tolerates(), Some(1));
+        (overview.tolerates_with_parts(), overview.state(), codes(&overview).join(" "))
+    };
+    assert_eq!(verdict(&[]), (Some(1), State::Healthy, String::new()));
+    assert_eq!(verdict(&[0, 10, 44]), (Some(1), State::Healthy, String::new()));
+    assert_eq!(verdict(&[0, 45]), (Some(0), State::Warning, "single-portal".into()));
+    assert_eq!(verdict(&[45, 3_600]), (Some(0), State::Degraded, "no-portal".into()));
+}
+
+#[test]
+fn a_single_portal_is_no_further_problem_where_the_groups_tolerate_no_failure() {
+    assert_eq!(codes(&with_portals(&[0], |it| stop(it, 3))), codes(&after(|it| stop(it, 3))));
+    let without_quorum = with_portals(&[0, 0], |it| [1, 3].into_iter().for_each(|node| stop(it, node)));
+    assert_eq!(without_quorum.tolerates_with_parts(), None);
+}
+
 #[test]
 fn a_cluster_is_not_healthy_while_a_node_needs_attention() {
     let with = |nodes: &[u64], change: fn(&mut ObservedNode, NodeReport)| {

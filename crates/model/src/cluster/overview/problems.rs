@@ -73,6 +73,8 @@ pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
     let all = all.chain(backups(observed, overview));
     let mut problems: Vec<Problem> = all.flatten().chain(paused_repair(observed)).chain(trust(observed)).collect();
     problems.extend(Trouble::ALL.into_iter().filter_map(|trouble| sources(observed, trouble)));
+    let parts = overview.parts.iter();
+    problems.extend(parts.filter_map(|(kind, part)| super::parts::problem(*kind, part, overview.tolerates())));
     let is_serving = problems.iter().all(|problem| problem.severity < State::Unavailable);
     problems.extend(super::conditions::find(observed, is_serving));
     problems.sort_by_key(|problem| Reverse(problem.severity));
@@ -232,7 +234,8 @@ fn nodes(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
             "port-down",
             nodes_in(NodeState::Down, Some(false)),
             "Port nodes out of reach",
-            "Check their links. At the port, `portcullis cluster island status` shows whether it serves offline",
+            "Check their links. At the port, `portcullis cluster island status` shows whether it serves offline. \
+             Keep the spool devices of a failed node: they hold the only copy of what it recorded offline",
         ),
     ]
 }

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::State;
+use super::{Sighting, State};
 
 /// One node's view of itself. It has no record data. Ages are in milliseconds, and do not depend on a wall clock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -11,6 +11,8 @@ pub struct NodeReport {
     pub is_ready: bool,
     pub conditions: Vec<NodeCondition>,
     pub self_test: SelfTestReport,
+    /// The parts that it has heard from, or that other nodes have told it of.
+    pub parts: Vec<Sighting>,
 }
 
 /// Something at one node that needs attention.

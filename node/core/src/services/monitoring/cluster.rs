@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use model::base::ids::GroupId;
+use model::cluster::overview::PartKind;
 use prometheus::IntGaugeVec;
 use raft::metrics::Registry;
 
@@ -14,6 +15,7 @@ pub type Row = [Option<i64>; 3];
 #[derive(Clone)]
 pub struct ClusterMetrics {
     gauges: [IntGaugeVec; 3],
+    parts: IntGaugeVec,
     /// The groups that have series.
     published: Arc<Mutex<Vec<GroupId>>>,
 }
@@ -32,7 +34,24 @@ impl ClusterMetrics {
                 "Time up to which the group is backed up on any running node; 0 if on none.",
             )?,
         ];
-        Ok(Self { gauges, published: Arc::default() })
+        let parts = registry.gauge_vec(
+            "portcullis_parts_running",
+            "Places in the core with a running `portal`, `authority` or `refresh`; absent if none ran in the last day.",
+            &["kind"],
+        )?;
+        Ok(Self { gauges, parts, published: Arc::default() })
+    }
+
+    /// Sets the number of running parts of each kind. None removes that series.
+    #[doc(hidden)]
+    pub fn set_parts(&self, running: impl Fn(PartKind) -> Option<usize>) {
+        for kind in PartKind::ALL {
+            match running(*kind) {
+                Some(count) => self.parts.with_label_values(&[kind.code()]).set(count as i64),
+                // It fails only if there is no such series.
+                None => drop(self.parts.remove_label_values(&[kind.code()])),
+            }
+        }
     }
 
     /// Replaces all series. A series that remains is updated in place, because its absence from one scrape would

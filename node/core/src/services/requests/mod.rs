@@ -66,13 +66,15 @@ use crate::services::requests::shown::Fetched;
 pub(super) const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are not audited: audit log roots, sizes and hashes, cluster status, counts of work, and the
 /// banner. They hold no personal data, and are polled. Refusals are still audited.
-const WITHOUT_EVENT: [&str; 17] = [
+const WITHOUT_EVENT: [&str; 19] = [
     "audit_checkpoint",
     "audit_published",
     "backup_status",
     "cluster_status",
     "island_status",
     "overview_get",
+    "parts_announce",
+    "parts_get",
     "placement_status",
     "placement_shares",
     "repair_status",

@@ -40,7 +40,7 @@ use crate::runtime::env::{BoxFuture, Work};
 use crate::runtime::error::ApiError;
 use crate::screening::query::Rules;
 use crate::services::documents::DocumentLookup;
-use crate::services::monitoring::SelfTestMetrics;
+use crate::services::monitoring::{HeardParts, SelfTestMetrics};
 use crate::services::search::Searcher;
 use crate::services::shards::health::Health;
 pub use finding::Finding;
@@ -94,6 +94,8 @@ pub(crate) struct Subject {
 
 /// This node's self-test.
 pub struct SelfTest {
+    /// Not tested, but sent with this node's report.
+    pub heard_parts: HeardParts,
     groups: Groups,
     replicas: Replicas,
     records: Records,
@@ -120,6 +122,7 @@ impl SelfTest {
         let Subject { groups, replicas, records, tables, health, searcher, documents } = subject;
         let grants = Arc::new(Grants::none(node.user.clone(), node.agency.clone()));
         let this = Arc::new(Self {
+            heard_parts: HeardParts::default(),
             groups,
             replicas,
             records,

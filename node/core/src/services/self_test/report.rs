@@ -95,6 +95,6 @@ impl SelfTest {
             has_peers,
             index_rebuilds: replicas.iter().map(Replica::rebuilds).sum(),
         };
-        NodeReport { is_ready, conditions, self_test }
+        NodeReport { is_ready, conditions, self_test, parts: self.heard_parts.all() }
     }
 }

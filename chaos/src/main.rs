@@ -60,7 +60,7 @@ impl Selection {
                 && self.topic.is_none_or(|topic| world.has_topic(topic.name))
         };
         // Some selections have no world at all, and the newest topic has none among the lower seeds.
-        let end = first.max(topics::papers::FIRST_SEED).saturating_add(count.saturating_mul(2_000));
+        let end = first.max(topics::airport::FIRST_SEED).saturating_add(count.saturating_mul(2_000));
         let family = Family::of(first);
         (first..end)
             .take_while(move |seed| Family::of(*seed) == family)

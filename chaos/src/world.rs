@@ -360,12 +360,17 @@ impl World {
 
     /// The nodes of the ports that have a supervisor and can be islands, in the order of their stations.
     pub fn islands(&self) -> Vec<u64> {
-        self.port.iter().flat_map(|port| [port.node].into_iter().chain(self.further_ports.iter().copied())).collect()
+        self.port.iter().flat_map(|port| [port.node].into_iter().chain(self.other_stations().iter().copied())).collect()
+    }
+
+    /// The further port nodes that have a station of their own. An airport's second node shares that of the first.
+    fn other_stations(&self) -> &[u64] {
+        if crate::topics::airport::is_in(self) { &[] } else { self.further_ports.as_slice() }
     }
 
     /// The station of a node at a port.
     pub fn station(&self, node: u64) -> Option<&'static str> {
-        let number = self.further_ports.iter().position(|port| *port == node).map_or(0, |at| at + 1);
+        let number = self.other_stations().iter().position(|port| *port == node).map_or(0, |at| at + 1);
         crate::people::STATIONS.get(number).copied().filter(|_| self.is_port(node))
     }
 

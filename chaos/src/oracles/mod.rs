@@ -166,6 +166,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("OutboxOnce", outbox_once::judge),
         ("Islands", islands::judge),
         ("Ports", ports::judge),
+        ("Airport", crate::topics::airport::judge),
         ("Documents", documents::judge),
         ("Links", links::judge),
         ("Moved", moved::judge),

@@ -1,5 +1,6 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
+pub mod airport;
 pub mod alerts;
 pub mod archive;
 pub mod arrivals;
@@ -72,6 +73,7 @@ pub const ALL: &[&Topic] = &[
     &trust::TOPIC,
     &cleared_matches::TOPIC,
     &papers::TOPIC,
+    &airport::TOPIC,
 ];
 
 /// The topic with this name.
@@ -136,6 +138,7 @@ mod tests {
         let seeds = seeds.chain(trust::FIRST_SEED..trust::FIRST_SEED + 600);
         let seeds = seeds.chain(cleared_matches::FIRST_SEED..cleared_matches::FIRST_SEED + 300);
         let seeds = seeds.chain(papers::FIRST_SEED..papers::FIRST_SEED + 400);
+        let seeds = seeds.chain(airport::FIRST_SEED..airport::FIRST_SEED + 1_500);
         let worlds = Vec::from_iter(seeds.map(World::of));
         for topic in ALL {
             let drawn = worlds.iter().filter(|world| world.topic.as_deref() == Some(topic.name)).count();

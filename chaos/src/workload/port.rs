@@ -11,6 +11,7 @@ use super::{Actor, CALL_DEADLINE, ClientEnv, QUERY_DEADLINE, client_at, lane, of
 use crate::clock::EPOCH_MS;
 use crate::history::{Answer, Call};
 use crate::people;
+use crate::topics::airport;
 
 /// The operation that is recorded once the node reports that it can be an island.
 pub const READY: &str = "island ready";
@@ -32,9 +33,12 @@ pub(super) fn crashing_node(actor: &Actor) -> Option<u64> {
     node_of(actor).filter(|_| !world.further_ports.is_empty() && world.port.is_some_and(|port| !port.spared))
 }
 
-/// A client that contacts only the port's node, once the node has been started.
+/// A client that contacts only the port's nodes, once they have been started.
 async fn own_client(actor: &Actor, node: u64, env: &ClientEnv) -> Option<Client> {
     let world = &actor.shared.world;
+    if airport::is_in(world) {
+        return client_at(world, &actor.user, airport::nodes(world), env, QUERY_DEADLINE);
+    }
     if node <= world.nodes {
         return actor.client.per_endpoint(QUERY_DEADLINE).into_iter().nth(node as usize - 1);
     }
@@ -55,6 +59,14 @@ pub(super) async fn work(mut actor: Actor, env: ClientEnv) {
             return;
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    if airport::is_in(&actor.shared.world) {
+        for client in actor.client.per_endpoint(QUERY_DEADLINE) {
+            while !actor.shared.is_closing() && !is_ready(&client).await {
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+        }
+        drop(tokio::spawn(airport::refuse_travellers(actor.fork(2))));
     }
     let number = actor.begin_operation(READY.to_string());
     actor.shared.history.end(number, Ok(Answer::Done));

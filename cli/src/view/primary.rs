@@ -254,7 +254,11 @@ impl Inspection {
         text.push_str(&wrapped(0, &self.reason));
         text.push_str(&safety_line(&self.safety));
         text.extend(verdict.map(Verdict::instruction_lines));
-        text.push_str(&AsOf::warning(&self.as_of));
+        let offline = AsOf::warning(&self.as_of);
+        text.push_str(&offline);
+        if !offline.is_empty() {
+            text.push_str("Refusals and referrals on other nodes are not checked.\n");
+        }
         self.unchecked.iter().for_each(|what| text.push_str(&wrapped(0, &format!("Not checked: {what}"))));
         for (index, traveller) in self.travellers.iter().enumerate() {
             text.push('\n');

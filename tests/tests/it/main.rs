@@ -11,6 +11,7 @@ extern crate proto as portcullis_proto;
 mod access;
 mod admission;
 mod ailments;
+mod airport;
 mod audit_archive;
 mod audit_case;
 mod audit_groups;

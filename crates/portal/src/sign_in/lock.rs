@@ -4,6 +4,7 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use client::rpc::sessions;
 use client::v1;
+use model::access::session::IDLE_MAX_MS;
 use model::base::error::RefusalCode;
 use serde_json::{Value, json};
 
@@ -29,15 +30,20 @@ pub async fn keep_active(cx: &Cx) -> Result<(), Error> {
     if session.locked || (idle >= limit && lock_at_node(cx).await?) {
         return Err(Error::Locked);
     }
-    // The time is not updated on every request, because concurrent responses would overwrite each other's cookies.
-    if idle >= limit / 20 {
+    // The port is offline. Its nodes do not know each other's activity, so the portal ends idle sessions.
+    if idle >= u128::from(IDLE_MAX_MS) {
+        return Err(Error::SignIn);
+    }
+    // The time is not updated on every request, because concurrent responses would overwrite each other's cookies. An
+    // idle browser asks for the lock by itself, so that is no activity.
+    if idle >= limit / 20 && cx.head.uri.path() != "/lock" {
         cx.visitor().session.iter_mut().for_each(|session| session.seen = now);
     }
     Ok(())
 }
 
 /// Locks the session. Returns false, and leaves it unlocked, if the port is offline: nobody could unlock it then, which
-/// would stop the lane. The node still ends the session after 15 idle minutes.
+/// would stop the lane. The session still ends after 15 idle minutes.
 async fn lock_at_node(cx: &Cx) -> Result<bool, Error> {
     let client = cx.client()?;
     let locked = unless_offline(async { Ok(client.lock_session().await?) }).await?.is_some();

@@ -88,7 +88,7 @@ impl IslandService {
                 Err(error) => Err(error),
             };
             match delivered {
-                Ok((pending, None)) if is_sharded => concluded.push((leaf, pending)),
+                Ok((pending, None)) => concluded.push((leaf, pending)),
                 Ok((_, refusal)) => leaves.push((leaf, refusal)),
                 // The decision stays in the backlog, and does not block the others.
                 Err(ApiError::Internal(reason)) => tracing::error!(leaf, reason, "an offline decision cannot be read"),
@@ -97,9 +97,12 @@ impl IslandService {
             }
         }
         for (leaf, pending) in concluded {
-            match Box::pin(self.apply_earlier_final_decisions(node, &pending)).await {
-                Ok(()) => leaves.push((leaf, None)),
-                Err(error) => tracing::warn!(leaf, %error, "a referral is not checked for a final decision yet"),
+            if let Err(error) = Box::pin(self.apply_earlier_final_decisions(node, &pending)).await {
+                tracing::warn!(leaf, %error, "a referral is not checked for a final decision yet");
+            } else if let Err(error) = Box::pin(self.recheck_later_answers(audit, node, &pending)).await {
+                tracing::warn!(leaf, %error, "a decision is not checked against later offline answers yet");
+            } else {
+                leaves.push((leaf, None));
             }
         }
         if leaves.is_empty() {

@@ -201,6 +201,7 @@ impl IslandService {
         if self.awaits_deliveries(delivery_wait).await? {
             return Ok(0);
         }
+        let _rescreening = self.rescreening.lock().await;
         let (cases, unreadable) = self.screened(audit, indexes, Versions::SinceReplicaWasCurrent).await?;
         delivery_wait.accept(audit.id(), &cases)?;
         self.notify_late_hit_owners(&cases).await?;
@@ -504,7 +505,7 @@ impl IslandService {
             };
             let draft = event.insert(self.pipeline.draft(late_header, &payload)?);
             draft.tokens.extend(bases.into_iter().map(|basis| basis.token(&self.records, &at_port.port)));
-            draft.tokens.extend(case.is_before_restore.then(|| self.late_for(*index)));
+            draft.tokens.extend((case.was_offline || case.is_before_restore).then(|| self.late_for(*index)));
         }
         // If the answer lacked a group, the lookouts that were added and removed there since are unknown.
         let unjudgeable = queries.is_none() || *partial || case.has_history_gap;

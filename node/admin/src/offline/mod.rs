@@ -1,10 +1,12 @@
 //! Management of islands (ports that work offline) for supervisors and operators: authorisations, drills and their
 //! results. `judge.rs` rescreens island answers, `history.rs` adds their crossings and stays, `restored.rs` repeats
-//! that after a restore, and `late_hits.rs` reports the missed hits to the port.
+//! that after a restore and `late_decisions.rs` after a late upload, and `late_hits.rs` reports the missed hits to the
+//! port.
 
 pub(crate) mod delivery;
 mod history;
 pub(crate) mod judge;
+mod late_decisions;
 mod late_hit_reviews;
 pub(crate) mod late_hits;
 mod removed;
@@ -87,6 +89,8 @@ pub struct IslandService {
     pub(crate) inspector: Arc<Inspector>,
     pub(crate) dispositions: Arc<Dispositions>,
     pub(crate) history: Arc<QueryHistory>,
+    /// Held from reading an answer's findings until they are recorded, so that each is reported exactly once.
+    pub(crate) rescreening: Arc<tokio::sync::Mutex<()>>,
 }
 
 rpcs! { islands_server::Islands for IslandService, |service, admitted, call, it| {

@@ -46,7 +46,7 @@ impl Pass {
 }
 
 impl IslandService {
-    /// The token that lists the late hits of one answer from before a restore.
+    /// The token that lists the late hits of one offline answer.
     pub(super) fn late_for(&self, answer: u64) -> Token {
         self.records.keys().ring().position(format!("late hits for answer {answer}").as_bytes())
     }
@@ -72,13 +72,26 @@ impl IslandService {
             *pass = Pass::after((pass.busy * PAUSE_FACTOR).clamp(PAUSE_MIN, PAUSE_MAX));
             return Ok(false);
         };
+        let _rescreening = self.rescreening.lock().await;
         let (mut cases, _) = self.screened(audit, answers, Versions::InForce).await?;
         for case in &mut cases {
             self.forget_reported(audit, case).await?;
         }
         self.notify_late_hit_owners(&cases).await?;
+        self.report_further_hits(audit, node, &cases).await?;
+        (pass.before, pass.busy) = (last, pass.busy + begun.elapsed());
+        Ok(true)
+    }
+
+    /// Records the late hits of answers that were rescreened before.
+    pub(super) async fn report_further_hits(
+        &self,
+        audit: &Group,
+        node: &Caller,
+        cases: &[Case],
+    ) -> Result<(), ApiError> {
         let (mut appends, mut late_hits) = (Vec::new(), 0);
-        for case in &cases {
+        for case in cases {
             let judged = self.judged(node, case)?;
             late_hits += u64::from(judged.late_hits);
             let append = |event| of_the_cluster(Command::AppendEvents(AppendEvents { events: vec![event] }));
@@ -91,12 +104,11 @@ impl IslandService {
             }
         }
         self.raise_alarm(late_hits);
-        (pass.before, pass.busy) = (last, pass.busy + begun.elapsed());
-        Ok(true)
+        Ok(())
     }
 
     /// Removes from a case whatever an earlier event for that answer has already reported.
-    async fn forget_reported(&self, audit: &Group, case: &mut Case) -> Result<(), ApiError> {
+    pub(super) async fn forget_reported(&self, audit: &Group, case: &mut Case) -> Result<(), ApiError> {
         case.revoked = false;
         case.payload.results.clear();
         let mut next = Some(case.index);

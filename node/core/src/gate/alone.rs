@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use model::access::principal::Category;
-use model::access::session::{Session, TOTAL_MAX_MS, displaced};
+use model::access::session::{IDLE_MAX_MS, Session, TOTAL_MAX_MS, displaced};
 use model::audit::merkle::Hash;
 use model::base::limits::ISLAND_SESSIONS_MAX;
 use model::base::time::UnixMillis;
@@ -82,6 +82,15 @@ impl OfflineSessions {
     }
 }
 
+/// Lets a portal's session go on although this island has not seen it in use. It may have been used at another node of
+/// the port, or here before a restart, and its user could not sign in again. The portal ends idle sessions instead
+/// (decision 157).
+pub fn waive_idle_limit(session: &mut Session, now: UnixMillis) {
+    if now.since(session.seen) >= IDLE_MAX_MS {
+        session.seen = now;
+    }
+}
+
 /// Drops expired entries, and returns whether another fits.
 fn has_space(all: &mut BTreeMap<Hash, LocalState>, now: UnixMillis) -> bool {
     if all.len() >= ISLAND_SESSIONS_MAX {
@@ -95,7 +104,7 @@ fn has_space(all: &mut BTreeMap<Hash, LocalState>, now: UnixMillis) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use model::access::session::{IDLE_MAX_MS, LogOnPath};
+    use model::access::session::LogOnPath;
     use model::base::ids::{AgencyId, PortId, UserId};
 
     use super::*;
@@ -141,6 +150,16 @@ mod tests {
         offline.rejoined();
         assert_eq!(offline.session(&begun.handle, None), None);
         assert!(offline.was_ended(&ended.handle));
+    }
+
+    #[test]
+    fn a_waived_idle_limit_does_not_extend_the_maximum_lifetime() {
+        for (after, is_over) in [(IDLE_MAX_MS, false), (TOTAL_MAX_MS - 1, false), (TOTAL_MAX_MS, true)] {
+            let mut session = session(1);
+            let now = session.begun.after(after);
+            waive_idle_limit(&mut session, now);
+            assert_eq!(session.is_over(now), is_over, "{after}");
+        }
     }
 
     #[test]

@@ -33,7 +33,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Admitted;
-use super::alone::OfflineSessions;
+use super::alone::{OfflineSessions, waive_idle_limit};
 use super::known::{Callers, Known, Unknown};
 use super::need::Need;
 use super::remedy::{Attempt, not_approved};
@@ -216,6 +216,9 @@ impl Authority {
             Proof::Person { .. } if needs_no_session => (self.person(caller, now)?, None),
             Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
                 let mut session = self.session(caller, handle, on_island, left).await?;
+                if on_island && matches!(proof, Proof::Portal { .. }) {
+                    waive_idle_limit(&mut session, now);
+                }
                 let is_locked = matches!(session.check(now, *certificate, session.epoch), Err(SessionFault::Locked));
                 // The user may have just re-authenticated, and this replica not applied it yet.
                 if !on_island && (is_locked || require_step_up(function, Some(&session), now).is_err()) {

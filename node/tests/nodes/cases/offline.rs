@@ -80,6 +80,15 @@ pub(super) fn reconnect(cluster: &mut Cluster) {
     status_when(cluster, |it| it.decisions_spooled + it.decisions_undelivered == 0);
 }
 
+#[test]
+fn an_island_accepts_a_portals_session_that_was_in_use_at_another_node() {
+    let (cluster, ann) = island(false);
+    cluster.pass(Duration::from_millis(model::access::session::IDLE_MAX_MS));
+    User(&cluster, ann.clone()).fails("Primary/Referrals", json!({}), "session-needed");
+    let portal = cluster.channel_with(1, Some(format!("portcullis://cluster/{}/portal/main", crate::cluster::CLUSTER)));
+    assert_eq!(cluster.call_json(portal, &ann, "Primary/Referrals", json!({})).unwrap()["offline"], true);
+}
+
 fn party() -> Value {
     json!({"request_id": new_id().to_string(), "encounter": new_id().to_string(), "lane": "4", "travellers": [
         {"traveller": {"name": "Ivo Brandt", "redress_number": "7KQ2"}, "disposition": "referred"},

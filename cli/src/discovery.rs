@@ -21,6 +21,8 @@ pub(crate) const ONLY_LEARNS: &str = "PORTCULLIS_ONLY_LEARNS";
 /// Set by `serve`: the id of the node that it runs, if it runs one.
 pub(crate) const BESIDE_NODE: &str = "PORTCULLIS_BESIDE_NODE";
 const HOST_NAME_FILE: &str = "/proc/sys/kernel/hostname";
+/// Set by `serve`: the seconds between the runs of `source refresh`.
+pub(crate) const REFRESH_SECONDS: &str = "PORTCULLIS_REFRESH_SECONDS";
 
 fn is_on(setting: Option<&OsStr>, config: &Config) -> Result<bool, CliError> {
     match setting.map(OsStr::to_string_lossy).as_deref() {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use cli_base::error::CliError;
 use cli_base::files::{directory_of, read_text, write_atomically};
+use serde::{Deserialize, Serialize};
 
 use super::keys::{self, Type};
 use super::parse;
@@ -46,7 +47,8 @@ impl Kind {
 }
 
 /// The value of a key.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
 pub(crate) enum Value {
     Switch(bool),
     Number(u64),
@@ -165,6 +167,16 @@ impl Section {
     /// All values of a key.
     pub(crate) fn texts(&self, key: &str) -> Vec<String> {
         self.setting(key).map(|setting| setting.value.texts()).unwrap_or_default()
+    }
+
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
+        self.settings.iter().map(|setting| setting.key.as_str())
+    }
+
+    /// The settings that name no file or folder.
+    pub(crate) fn without_paths(&self) -> Vec<(String, Value)> {
+        let plain = self.settings.iter().filter(|setting| !matches!(setting.holds, Type::Path | Type::Paths));
+        plain.map(|setting| (setting.key.clone(), setting.value.clone())).collect()
     }
 
     pub(crate) fn remove(&mut self, key: &str) {

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::time::Duration;
 
 use cli_base::error::CliError;
 use cli_base::system::node_program;
@@ -41,6 +42,8 @@ pub(super) struct Program {
     /// User and group.
     user: Option<(u32, u32)>,
     only_learns: bool,
+    /// The interval of a program that `serve` repeats.
+    every: Option<Duration>,
     /// The id of the node in the same configuration.
     beside: Option<String>,
 }
@@ -66,7 +69,7 @@ impl Program {
         };
         let (kind, folder) = (section.kind, Folder(config.dir.clone()));
         let (label, beside) = (kind.name().to_string(), config.section(Kind::Node).and_then(|it| it.text("node-id")));
-        Ok(Self { label, kind, path, arguments, folder, user: None, only_learns: false, beside })
+        Ok(Self { label, kind, path, arguments, folder, user: None, only_learns: false, every: None, beside })
     }
 
     /// Applies the section's `run-as`, and gives the section's folder to that user.
@@ -101,6 +104,10 @@ impl Program {
         Self { label: format!("{}-nodes", self.label), only_learns: true, ..self.clone() }
     }
 
+    pub(super) fn repeated(self, every: Duration) -> Self {
+        Self { every: Some(every), ..self }
+    }
+
     pub(super) fn start(&self) -> Result<Child, CliError> {
         let mut command = Command::new(&self.path);
         command.args(&self.arguments).current_dir(&self.folder.0).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -111,6 +118,7 @@ impl Program {
         for name in START_VARIABLES {
             command.env_remove(name);
         }
+        command.env(discovery::REFRESH_SECONDS, self.every.map_or(0, |every| every.as_secs()).to_string());
         // Only the node may have the object store's credentials.
         if self.label != Kind::Node.name() {
             for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("AWS_")) {

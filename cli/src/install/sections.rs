@@ -45,8 +45,18 @@ pub(crate) fn node(id: u64, host: &str, ports: &Ports) -> Section {
     with_credentials(node)
 }
 
+pub(crate) fn authority(nodes: Vec<String>, host: &str, ports: &Ports) -> Section {
+    let mut authority = Section::new(Kind::Authority)
+        .with("dir", Kind::Authority.name())
+        .with("listen", address(host, ports.authority));
+    if !is_loopback(host) {
+        authority.set("bind", bound(host, ports.authority));
+    }
+    authority.with("nodes", nodes)
+}
+
 /// Beyond loopback the portal serves HTTPS.
-pub(super) fn portal(node: &str, host: &str, ports: &Ports) -> Section {
+pub(crate) fn portal(node: &str, host: &str, ports: &Ports) -> Section {
     let mut portal =
         Section::new(Kind::Portal).with("endpoints", vec![node.to_string()]).with("listen", bound(host, ports.portal));
     if !is_loopback(host) {
@@ -66,12 +76,12 @@ pub(super) fn gateway(node: &str, ports: &Ports) -> Section {
     with_credentials(gateway)
 }
 
-pub(super) fn refresh() -> Section {
+pub(crate) fn refresh() -> Section {
     Section::new(Kind::Refresh).with("context", file(Kind::Refresh, CONTEXT)).with(EVERY_MINUTES, REFRESH_MINUTES)
 }
 
 /// The address at which browsers reach a portal, or partners a gateway.
-pub(super) fn url(section: &Section) -> Option<String> {
+pub(crate) fn url(section: &Section) -> Option<String> {
     let scheme = if section.text("https-certificate").is_some() { "https" } else { "http" };
     section.text("public-url").or_else(|| Some(format!("{scheme}://{}", section.text("listen")?)))
 }

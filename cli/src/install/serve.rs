@@ -190,7 +190,8 @@ impl Supervisor<'_> {
             }
             if section.kind == Kind::Refresh {
                 self.others.tasks.spawn(keep_running(program.learner(), None, self.others.stop.subscribe()));
-                refresh = Some((program, Duration::from_secs(60 * minutes(section))));
+                let every = Duration::from_secs(60 * minutes(section));
+                refresh = Some((program.repeated(every), every));
                 continue;
             }
             let tier = if section.kind == Kind::Node { &mut self.node } else { &mut self.others };

@@ -27,12 +27,12 @@ pub(super) const PORTAL_CERTIFICATE: &str = "portal.pem";
 
 /// The content of `CONTEXT.site`.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct Addresses {
+pub(crate) struct Addresses {
     pub(super) portal: Option<String>,
 }
 
 impl Addresses {
-    pub(super) fn write(&self, context: &Path) -> Result<(), CliError> {
+    pub(crate) fn write(&self, context: &Path) -> Result<(), CliError> {
         write_atomically(&beside(context, ".site"), (json(self)? + "\n").as_bytes())
     }
 }

@@ -5,21 +5,22 @@ use std::fs::File;
 use std::path::Path;
 
 use cli_base::error::CliError;
-use cli_base::files::{replace_secret, write_atomically};
+use cli_base::files::replace_secret;
 use cli_base::output::note;
 use rcgen::KeyPair;
 use serde::Serialize;
 
+use super::services::{Installer, Keys};
 use super::split_address;
 use super::token::Token;
 use super::wire::{self, Answer, Joined, Request};
 use crate::install::config::{Config, Kind, Section, absolute};
 use crate::install::first_start::FirstStart;
-use crate::install::folder::{CA, CERTIFICATE, Folder, REVOKED, create_private};
+use crate::install::folder::{Folder, create_private};
 use crate::install::keys::RENEW_FROM;
 use crate::install::ports::Ports;
 use crate::install::sections::{self, OWN_BACKUP};
-use crate::pki::requests::{new_key, request_for, text_of, write_identity};
+use crate::pki::requests::{new_key, request_for, text_of};
 
 /// The node's key, while the join is unfinished.
 const PENDING_KEY: &str = "unfinished-join.key";
@@ -44,6 +45,10 @@ pub(crate) struct NewNode {
     pub(crate) node: u64,
     pub(crate) address: String,
     pub(crate) port: Option<String>,
+    /// The sections of its `portcullis.toml`.
+    pub(crate) sections: Vec<&'static str>,
+    /// The address of its portal.
+    pub(crate) portal: Option<String>,
 }
 
 /// An unfinished join: the credentials exist, but the node has not run and `portcullis.toml` is not written.
@@ -68,8 +73,9 @@ impl Draft {
         let (lock, key_file) = (folder.lock()?, folder.0.join(PENDING_KEY));
         let exists = |path: &Path| path.symlink_metadata().is_ok();
         let is_repeat = exists(&key_file);
-        let occupied = [Some(folder.config()), (!is_repeat).then(|| folder.of(Kind::Node))];
-        if let Some(path) = occupied.into_iter().flatten().find(|path| exists(path)) {
+        let parts = [Kind::Node, Kind::Authority, Kind::Portal, Kind::Refresh].map(|kind| folder.of(kind));
+        let mut occupied = std::iter::once(folder.config()).chain(parts.into_iter().filter(|_| !is_repeat));
+        if let Some(path) = occupied.find(|path| exists(path)) {
             let text = format!("{} exists, and is never overwritten; join in an empty folder", path.display());
             return Err(CliError::Failed(text));
         }
@@ -83,11 +89,19 @@ impl Draft {
         }
         let key = KeyPair::from_pem(&text_of(&key_file)?);
         let key = key.map_err(|error| CliError::Failed(format!("{}: {error}", key_file.display())))?;
-        let request = Request::Join { secret: token.secret, request: request_for(&key)?, free_ports };
+        let keys = Keys::new()?;
+        let services = Some(keys.requests()?);
+        let request = Request::Join { secret: token.secret, request: request_for(&key)?, free_ports, services };
         let outcome = match wire::ask(&token.authority, &[token.ca_sha256], None, &request).await {
-            Ok(Answer::Joined(joined)) => install(&folder, token, &joined, &key, choices).map(|config| {
+            Ok(Answer::Joined(joined)) => install(&folder, token, &joined, &key, &keys, choices).map(|config| {
                 let Joined { node, address, port, members, .. } = *joined;
-                let node = NewNode { node, address, port: Some(port).filter(|port| !port.is_empty()) };
+                let node = NewNode {
+                    node,
+                    address,
+                    port: Some(port).filter(|port| !port.is_empty()),
+                    sections: config.sections.iter().map(|section| section.kind.name()).collect(),
+                    portal: config.section(Kind::Portal).and_then(sections::url),
+                };
                 Self { node, config, members, _lock: lock }
             }),
             Ok(_) => Err(wire::unexpected()),
@@ -119,12 +133,11 @@ fn install(
     token: &Token,
     joined: &Joined,
     key: &KeyPair,
+    keys: &Keys,
     choices: &Choices,
 ) -> Result<Config, CliError> {
-    let dir = folder.create(Kind::Node)?;
-    write_identity(&dir.join(CERTIFICATE), &joined.certificate, key)?;
-    write_atomically(&dir.join(CA), joined.ca.as_bytes())?;
-    write_atomically(&dir.join(REVOKED), joined.revoked.as_bytes())?;
+    let installer = Installer::new(folder, joined)?;
+    let dir = installer.credentials(Kind::Node, &joined.certificate, key)?;
     let (host, port) = split_address(&joined.address).ok_or_else(wire::unexpected)?;
     let mut node =
         sections::node(joined.node, host, &Ports::starting_at(port)).with(RENEW_FROM, token.authority.as_str());
@@ -135,7 +148,9 @@ fn install(
             node.set(key, label.as_str());
         }
     }
-    Ok(Config { dir: folder.0.clone(), context: None, sections: vec![node] })
+    let mut all = vec![node];
+    all.extend(installer.services(keys, &token.authority)?);
+    Ok(Config { dir: folder.0.clone(), context: None, sections: all })
 }
 
 /// Gives a core node its backup location, and a node at a port of entry its spool directories.

@@ -1,8 +1,11 @@
 //! Join tokens, the authority that redeems them, and the renewal of certificates (decision 111).
 
+pub(crate) mod grant;
 pub(crate) mod join;
+pub(crate) mod peers;
 pub(crate) mod renew;
 pub(crate) mod server;
+mod services;
 pub(crate) mod settings;
 pub(crate) mod token;
 mod wire;

@@ -11,6 +11,7 @@ use cli_base::system::SystemClock;
 use model::base::time::{Clock, UnixMillis};
 use rcgen::KeyPair;
 
+use super::peers;
 use super::wire::{self, Answer, Request};
 use crate::install::folder::{CA, CERTIFICATE, KEY, REVOKED};
 use crate::pki::requests::{certificates_in, digest_of, new_key, request_for, text_of, write_identity};
@@ -37,7 +38,7 @@ fn is_due(not_before: UnixMillis, not_after: UnixMillis, now: UnixMillis) -> boo
 /// Fails unless the authority of the CA with this digest answers.
 pub(crate) async fn probe(address: &str, ca_sha256: &[u8]) -> Result<(), CliError> {
     let pins = Vec::from_iter(<[u8; 32]>::try_from(ca_sha256).ok());
-    wire::ask(address, pins.as_slice(), None, &Request::List { number: 0 }).await.map(drop)
+    wire::ask(address, pins.as_slice(), None, &Request::List { number: 0, sha256: None }).await.map(drop)
 }
 
 impl Credentials {
@@ -84,16 +85,31 @@ impl Credentials {
     }
 }
 
-/// Renews the certificate and the revocation list in the folder that belongs to one section of `portcullis.toml`.
+/// Renews the certificate and the revocation list in the folder that belongs to one section of `portcullis.toml`. It
+/// learns the addresses of all authorities, and tries them in turn.
 pub(crate) struct Renewer {
-    credentials: Credentials,
-    list: PathBuf,
+    /// The configured authority.
+    authority: String,
+    dir: PathBuf,
 }
 
 impl Renewer {
     pub(crate) fn new(authority: String, dir: &Path) -> Self {
-        let (certificate, key, ca) = (dir.join(CERTIFICATE), dir.join(KEY), dir.join(CA));
-        Self { credentials: Credentials { authority, certificate, key, ca }, list: dir.join(REVOKED) }
+        Self { authority, dir: dir.to_path_buf() }
+    }
+
+    fn at(&self, authority: String) -> Credentials {
+        let dir = &self.dir;
+        Credentials { authority, certificate: dir.join(CERTIFICATE), key: dir.join(KEY), ca: dir.join(CA) }
+    }
+
+    /// The authorities to try, starting with the one that answered last.
+    fn authorities(&self) -> Vec<String> {
+        let mut addresses = peers::saved(&self.dir);
+        if !addresses.contains(&self.authority) {
+            addresses.push(self.authority.clone());
+        }
+        addresses
     }
 
     /// Never returns. A fault is logged when it first appears.
@@ -119,33 +135,65 @@ impl Renewer {
 
     /// Returns the certificate that is in the folder afterwards.
     pub(crate) async fn renew_if_due(&self) -> Result<Details, CliError> {
-        let present = self.credentials.present()?;
+        let present = self.at(self.authority.clone()).present()?;
         if !is_due(present.not_before, present.not_after, SystemClock.now()) {
             return Ok(present);
         }
-        let new = self.credentials.renew().await?;
-        note(format!("renewed the certificate until {}", new.not_after.rfc3339_seconds()));
-        Ok(new)
+        let mut failure = None;
+        for authority in self.authorities() {
+            match self.at(authority).renew().await {
+                Ok(new) => {
+                    note(format!("renewed the certificate until {}", new.not_after.rfc3339_seconds()));
+                    return Ok(new);
+                }
+                Err(error) if wire::is_refusal(&error) => return Err(error),
+                Err(error) => failure = failure.or(Some(error)),
+            }
+        }
+        Err(failure.unwrap_or_else(wire::unexpected))
     }
 
-    /// Accepts only a newer list of the same CA, so that an authority restored from a backup cannot undo a revocation.
+    /// Takes the list of the first authority that has a current one.
     pub(crate) async fn update_list(&self) -> Result<(), CliError> {
-        let fault = |text: &str| CliError::Failed(format!("{}: {text}", self.list.display()));
-        let held = RevocationList::only_in(&text_of(&self.list)?);
+        let mut failure = None;
+        for authority in self.authorities() {
+            match self.update_list_at(authority).await {
+                Ok(()) => return Ok(()),
+                // An authority that answers has more to say than one that is down.
+                Err(error @ CliError::Failed(_)) => failure = Some(error),
+                Err(error) => failure = failure.or(Some(error)),
+            }
+        }
+        Err(failure.unwrap_or_else(wire::unexpected))
+    }
+
+    async fn update_list_at(&self, authority: String) -> Result<(), CliError> {
+        let file = self.dir.join(REVOKED);
+        let fault = |text: &str| CliError::Failed(format!("{}: {text}", file.display()));
+        let held = RevocationList::only_in(&text_of(&file)?);
         let held = held.ok_or_else(|| fault("must hold one list; give the lists of other CAs their own files"))?;
-        let Answer::List { list } = self.credentials.ask(None, &Request::List { number: held.number }).await? else {
+        let request = Request::List { number: held.number, sha256: Some(wire::digest_of_list(&held)) };
+        let Answer::List { list, authorities } = self.at(authority).ask(None, &request).await? else {
             return Err(wire::unexpected());
         };
-        let Some(text) = list else { return Ok(()) };
-        let offered = RevocationList::only_in(&text).ok_or_else(wire::unexpected)?;
-        if offered.issuer != held.issuer {
-            return Err(fault("is of another CA than the authority's list"));
+        if let Some(text) = list {
+            let offered = RevocationList::only_in(&text).ok_or_else(wire::unexpected)?;
+            check_successor(&held, &offered).map_err(fault)?;
+            write_atomically(&file, text.as_bytes())?;
+            note(format!("stored revocation list {}", offered.number));
         }
-        if offered.number < held.number {
-            return Err(fault("is newer than the authority's list; copy it into the authority's folder"));
-        }
-        write_atomically(&self.list, text.as_bytes())?;
-        note(format!("stored revocation list {}", offered.number));
+        peers::save(&self.dir, &authorities)
+    }
+}
+
+/// Accepts only a list that keeps every revocation, so that an authority that is behind the others, or was restored from
+/// a backup, cannot undo one. The error describes the held list.
+fn check_successor(held: &RevocationList, offered: &RevocationList) -> Result<(), &'static str> {
+    if offered.issuer != held.issuer {
+        Err("is of another CA than the authority's list")
+    } else if offered.number < held.number || !wire::serials(offered).is_superset(&wire::serials(held)) {
+        Err("is newer than the authority's list; if this lasts, copy it into an authority's folder")
+    } else {
         Ok(())
     }
 }
@@ -153,6 +201,17 @@ impl Renewer {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_list_is_replaced_only_by_one_that_keeps_its_revocations() {
+        let list = |number: u64, serials: &str| RevocationList {
+            issuer: vec![1],
+            number,
+            revoked: serials.split(' ').map(|serial| (serial.to_string(), UnixMillis(0))).collect(),
+        };
+        let offers = [list(6, "a b"), list(6, "b"), list(5, "b"), list(4, "a")];
+        assert_eq!(offers.map(|offered| check_successor(&list(5, "a"), &offered).is_ok()), [true, false, false, false]);
+    }
 
     #[test]
     fn a_certificate_is_renewed_after_a_third_of_its_validity() {

@@ -55,7 +55,7 @@ struct Limits {
     all_joins: Buckets<()>,
     /// Renewal requests, by the certificate's name.
     renewals: Buckets<String>,
-    /// Certificates issued by renewal or for a joiner's services, by name; limited because each one adds a row to the ledger.
+    /// Renewed certificates by name, and a joiner's services by its address; limited because each adds to the ledger.
     certificates: Buckets<String>,
 }
 
@@ -318,7 +318,20 @@ impl Server {
             None => Granted::default(),
         };
         let authorities = self.peers.addresses();
-        Ok(Joined { node, address, region, zone, port, members, certificate, ca, revoked, inherited, granted, authorities })
+        Ok(Joined {
+            node,
+            address,
+            region,
+            zone,
+            port,
+            members,
+            certificate,
+            ca,
+            revoked,
+            inherited,
+            granted,
+            authorities,
+        })
     }
 
     /// The services of the joiner whose node has this address and this port of entry.

@@ -7,7 +7,7 @@ use cli_base::error::CliError;
 use cli_base::files::replace_secret;
 use serde::{Deserialize, Serialize};
 
-use crate::install::config::{Config, Kind, Section};
+use crate::install::config::{Config, FILE, Kind, Section};
 use crate::install::folder::ROOT_KEY;
 use crate::pki::requests::text_of;
 
@@ -57,6 +57,12 @@ pub(super) struct Inherited {
 }
 
 impl Source {
+    /// The authority's own installation, whose other sections joiners can get. An authority that reads only a copy of a
+    /// node's settings was separated from the nodes on purpose, and has none.
+    pub(super) fn installation(&self) -> Result<Option<Config>, CliError> {
+        self.config.ends_with(FILE).then(|| Config::read(&self.config)).transpose()
+    }
+
     pub(super) fn read(&self) -> Result<Inherited, CliError> {
         let config = Config::read(&self.config)?;
         let (Some(node), Some(key_file)) = (config.section(Kind::Node), config.path(Kind::Node, "key-file")) else {

@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
 use super::split_address;
+use crate::install::config::Kind;
 use crate::pki::requests::{certificates_in, text_of};
 
 /// The file of the [`JoinKey`], in the authority's folder.
@@ -25,6 +26,41 @@ const FAMILY: &str = "pcl";
 const PREFIX: &str = "pcl1_";
 const CHECK_BYTES: usize = 4;
 const TEXT_BYTES_MAX: usize = 1_024;
+/// The start of a secret whose next byte holds the services that the token allows. The MAC covers the whole secret, so
+/// the holder cannot change that byte. The secrets of earlier releases are all random, and allow no service.
+const SERVICES_TAG: &[u8] = b"allows:";
+
+/// A section that a joiner can get beside its node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Service {
+    Portal = 1,
+    Authority = 2,
+    Refresh = 4,
+}
+
+impl Service {
+    pub(crate) const ALL: [Self; 3] = [Self::Portal, Self::Authority, Self::Refresh];
+
+    pub(super) fn kind(self) -> Kind {
+        match self {
+            Self::Portal => Kind::Portal,
+            Self::Authority => Kind::Authority,
+            Self::Refresh => Kind::Refresh,
+        }
+    }
+
+    pub(super) fn allowed_by(secret: &[u8; 32]) -> Vec<Self> {
+        let bits = secret.strip_prefix(SERVICES_TAG).and_then(|rest| rest.first().copied()).unwrap_or(0);
+        Self::ALL.into_iter().filter(|service| bits & (*service as u8) != 0).collect()
+    }
+}
+
+/// A secret that allows these services. It keeps 24 of the random bytes.
+fn secret_allowing(services: &[Service], mut random: [u8; 32]) -> [u8; 32] {
+    random[..SERVICES_TAG.len()].copy_from_slice(SERVICES_TAG);
+    random[SERVICES_TAG.len()] = services.iter().fold(0, |bits, service| bits | (*service as u8));
+    random
+}
 
 /// A join token. It does not implement `Debug`, so that its secret reaches no log.
 #[derive(Clone, PartialEq, Eq)]
@@ -75,16 +111,28 @@ impl JoinKey {
     }
 }
 
-/// Makes a token and registers it on the terms of `order`. `ca` is the file of the CAs that the issuer trusts. Also
-/// returns when the token expires.
+/// Makes a token for a node without other services, and registers it on the terms of `order`. `ca` is the file of the
+/// CAs that the issuer trusts. Also returns when the token expires.
 pub(crate) async fn issue(
     client: &Client,
     ca: &Path,
     key: &JoinKey,
     order: v1::CreateJoinTokenRequest,
 ) -> Result<(Token, String), CliError> {
-    let (trusted, mut secret) = (certificates_in(ca)?, [0; 32]);
-    SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?.fill(&mut secret);
+    issue_allowing(client, ca, key, order, &[]).await
+}
+
+/// Like [`issue`], for a node that also gets these services.
+pub(crate) async fn issue_allowing(
+    client: &Client,
+    ca: &Path,
+    key: &JoinKey,
+    order: v1::CreateJoinTokenRequest,
+    services: &[Service],
+) -> Result<(Token, String), CliError> {
+    let (trusted, mut random) = (certificates_in(ca)?, [0; 32]);
+    SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?.fill(&mut random);
+    let secret = secret_allowing(services, random);
     let request = v1::CreateJoinTokenRequest { token_sha256: key.digest(&secret), ..order };
     let answer = match client.create_join_token(request).await {
         Err(error) if error.is_unknown_call() => {
@@ -176,6 +224,14 @@ mod tests {
         assert_ne!(digest(), first);
         std::fs::write(&file, "").expect("empties");
         assert!(JoinKey::read(&file).is_err());
+    }
+
+    #[test]
+    fn a_secret_allows_the_services_that_its_issuer_chose() {
+        for services in [&[][..], &[Service::Portal, Service::Refresh][..], &Service::ALL[..]] {
+            assert_eq!(Service::allowed_by(&secret_allowing(services, [0xff; 32])), services);
+        }
+        assert!(Service::allowed_by(&[0xff; 32]).is_empty(), "a secret of an earlier release");
     }
 
     #[test]

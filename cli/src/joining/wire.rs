@@ -1,20 +1,24 @@
 //! The authority's protocol: on each TLS connection one request and one answer, each a length and then JSON. Messages
-//! have no `Debug`, because they hold the token's secret and the root key.
+//! have no `Debug`, because they hold the token's secret and the root key. Earlier releases ignore unknown fields.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use channel::authority::{ConnectError, Connection, connect};
+use channel::authority::{ConnectError, Connection, RevocationList, connect};
 use cli_base::error::CliError;
 use client::{ClientError, ErrorKind};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 use zeroize::Zeroizing;
 
+use super::grant::{Granted, Requests};
 use super::settings::Inherited;
+use crate::pki::sharing::Shared;
 
 pub(super) const REQUEST_BYTES_MAX: u32 = 16 << 10;
 const ANSWER_BYTES_MAX: u32 = 16 << 20;
@@ -27,11 +31,13 @@ pub(super) const EXCHANGE: Duration = Duration::from_secs(30);
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Request {
     /// `request` is a PKCS #10 request in PEM.
-    Join { secret: [u8; 32], request: String, free_ports: Vec<u16> },
+    Join { secret: [u8; 32], request: String, free_ports: Vec<u16>, services: Option<Requests> },
     /// Renews the client certificate that was presented on this connection.
     Renew { request: String },
-    /// Asks for the revocation list. `number` is that of the list which the client already has.
-    List { number: u64 },
+    /// Asks for the revocation list. `number` and [`digest_of_list`] describe the list that the client already has.
+    List { number: u64, sha256: Option<[u8; 32]> },
+    /// From the authority at the address `from`, whose own ledger has this digest: asks for the ledger.
+    Ledger { from: String, sha256: [u8; 32] },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -41,9 +47,18 @@ pub(super) enum Answer {
     Renewed {
         certificate: String,
     },
-    /// None if the client's list has the same number.
     List {
+        /// None if the client has the same list.
         list: Option<String>,
+        /// The addresses of all authorities, starting with the one that answers.
+        #[serde(default)]
+        authorities: Vec<String>,
+    },
+    Ledger {
+        /// None if the client has the same ledger.
+        shared: Option<Shared>,
+        /// The other authorities that answer.
+        authorities: Vec<String>,
     },
     /// The same request would be refused again, and has changed nothing.
     Refused {
@@ -69,6 +84,21 @@ pub(super) struct Joined {
     pub(super) ca: String,
     pub(super) revoked: String,
     pub(super) inherited: Inherited,
+    #[serde(default)]
+    pub(super) granted: Granted,
+    /// The addresses of all authorities, starting with the one that answers.
+    #[serde(default)]
+    pub(super) authorities: Vec<String>,
+}
+
+/// The serial numbers that a list revokes.
+pub(super) fn serials(list: &RevocationList) -> BTreeSet<&str> {
+    list.revoked.iter().map(|(serial, _)| serial.as_str()).collect()
+}
+
+/// Tells apart two lists that different authorities signed under one number.
+pub(super) fn digest_of_list(list: &RevocationList) -> [u8; 32] {
+    Sha256::digest(Vec::from_iter(serials(list)).join(" ")).into()
 }
 
 pub(super) async fn send(connection: &mut Connection, message: &impl Serialize) -> io::Result<()> {

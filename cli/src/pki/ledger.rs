@@ -1,5 +1,6 @@
 //! A CA's ledger: the certificates that it issued, their holders and expiry, and its revocations.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use channel::authority::RevocationList;
@@ -10,7 +11,11 @@ use model::base::time::UnixMillis;
 use model::crypto::certificate::CertificateName;
 use serde::{Deserialize, Serialize};
 
+use super::sharing::Names;
+
 const FORMAT: u32 = 1;
+/// The name of a certificate that is known only from a revocation list.
+const UNKNOWN: &str = "unknown";
 
 /// The contents of the ledger file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,25 +79,38 @@ impl Ledger {
         self.issued.iter().filter(move |issued| issued.name == name)
     }
 
-    /// Takes over the revocations of a list that is newer than the ledger, as it is after a restore from a backup.
+    /// Takes over the revocations of a list that the ledger lacks, as it does after a restore from a backup.
     pub(super) fn catch_up_with(&mut self, list: RevocationList) {
-        if list.number <= self.list_number {
-            return;
-        }
-        self.list_number = list.number;
-        for (serial, at) in list.revoked {
-            let revoked = Some(at);
-            match self.issued.iter_mut().find(|issued| issued.serial == serial) {
-                Some(issued) => issued.revoked = issued.revoked.or(revoked),
-                None => self.issued.push(Issued {
-                    serial,
-                    name: "unknown".into(),
-                    hosts: Vec::new(),
-                    not_after: at,
-                    revoked,
-                }),
+        let row = |(serial, at): (String, UnixMillis)| Issued {
+            serial,
+            name: UNKNOWN.into(),
+            hosts: Vec::new(),
+            not_after: at,
+            revoked: Some(at),
+        };
+        self.merge(list.number, list.revoked.into_iter().map(row).collect(), &Names::default());
+    }
+
+    /// Adds the certificates and revocations of another ledger, whose list has this number, and revokes what `names`
+    /// covers. The resulting number exceeds that of each side whose list lacks a revocation, and rises no further.
+    pub(super) fn merge(&mut self, list_number: u64, others: Vec<Issued>, names: &Names) {
+        let revocations = |all: &[Issued]| all.iter().filter(|issued| issued.revoked.is_some()).count();
+        let (ours, theirs) = (revocations(&self.issued), revocations(&others));
+        let mut rows = BTreeMap::from_iter(self.issued.iter().enumerate().map(|(at, it)| (it.serial.clone(), at)));
+        for other in others {
+            let at = *rows.entry(other.serial.clone()).or_insert(self.issued.len());
+            match self.issued.get_mut(at) {
+                Some(known) if known.name == UNKNOWN => *known = Issued { revoked: known.revoked, ..other },
+                Some(known) => known.revoked = known.revoked.or(other.revoked),
+                None => self.issued.push(other),
             }
         }
+        for issued in self.issued.iter_mut().filter(|issued| issued.revoked.is_none()) {
+            issued.revoked = names.covering(issued);
+        }
+        let all = revocations(&self.issued);
+        let successor = |number: u64, count: usize| number.saturating_add(u64::from(count < all));
+        self.list_number = successor(self.list_number, ours).max(successor(list_number, theirs));
     }
 
     /// Revokes the unrevoked certificates that have this serial number, or whose name equals or ends with `what`

@@ -6,11 +6,13 @@
 //! | `ca.pem`, `ca.key` | the CA; anyone with the key can issue any certificate |
 //! | `revoked.pem` | the revocation list, rewritten on each change |
 //! | `issued.json` | the ledger: serial numbers, names and expiry times |
+//! | `revoked-names.json` | the revocations by name, which also cover what other copies of the CA have issued |
 //! | `issued.lock` | locked during each change, since `pki` and the authority's process share the directory |
 //! | `node-1.pem`, `node-1.key` ... | the issued certificates and keys, by holder |
 
 mod ledger;
 pub(crate) mod requests;
+pub(crate) mod sharing;
 
 use std::fs::File;
 use std::net::IpAddr;
@@ -30,6 +32,7 @@ use time::OffsetDateTime;
 
 pub use ledger::{Issued, Ledger};
 pub(crate) use requests::RENEWED_DAYS;
+use sharing::Names;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// The validity periods of the CA and of a revocation list.
@@ -182,6 +185,11 @@ impl Authority {
         if revoked.is_empty() {
             return Err(CliError::Failed(format!("no valid certificate matches `{what}`: see `key pki list`")));
         }
+        Names::update(&self.dir, |names| {
+            for issued in revoked.iter().filter(|issued| issued.serial != what) {
+                names.revoke(&issued.name, now);
+            }
+        })?;
         self.write_list(now)?;
         Ok(revoked)
     }
@@ -222,6 +230,7 @@ impl Authority {
         entropy: &dyn Entropy,
     ) -> Result<(Issued, String), CliError> {
         let (issued, certificate) = self.sign(order, key, now, entropy)?;
+        Names::update(&self.dir, |names| names.note_issue(&issued))?;
         self.ledger.issued.push(issued.clone());
         self.ledger.write(&self.dir.join("issued.json"))?;
         Ok((issued, certificate))
@@ -276,6 +285,11 @@ impl Authority {
 
     fn write_list(&mut self, now: UnixMillis) -> Result<(), CliError> {
         self.ledger.list_number += 1;
+        self.sign_list(now)
+    }
+
+    /// Saves the ledger, and its revocations as the list with the ledger's number.
+    fn sign_list(&self, now: UnixMillis) -> Result<(), CliError> {
         let mut revoked_certs = Vec::new();
         for issued in &self.ledger.issued {
             if let Some(at) = issued.revoked {

@@ -16,6 +16,8 @@ use crate::install::folder::{CA, CERTIFICATE, REVOKED};
 
 /// The validity of a certificate that renews itself.
 pub(crate) const RENEWED_DAYS: u64 = 90;
+/// The authority's own certificate and key, in its folder.
+pub(crate) const OWN_IDENTITY: &str = "authority.pem";
 /// The validity of the authority's own certificate, which it replaces daily.
 const OWN_DAYS: u64 = 7;
 /// How long before its expiry a certificate causes a warning.
@@ -83,6 +85,18 @@ impl Authority {
         Ok(issued)
     }
 
+    /// Issues a certificate for a key that the caller keeps.
+    pub(crate) fn issue_for(
+        &mut self,
+        order: &Order,
+        key: &KeyPair,
+        now: UnixMillis,
+        entropy: &dyn Entropy,
+    ) -> Result<String, CliError> {
+        let _lock = self.lock()?;
+        Ok(self.certify(order, key, now, entropy)?.1)
+    }
+
     /// Gives the authority's process a new certificate and key, and returns their file. The certificate is not entered
     /// in the ledger, since revoking it would not help: anyone who can read the file can also read the CA's key. It is
     /// valid at both given times, this machine's and the cluster's, because either clock may be wrong.
@@ -90,7 +104,7 @@ impl Authority {
         let earlier = one.min(other);
         let days = (OWN_DAYS + one.max(other).since(earlier) / DAY_MS).min(DAYS_MAX);
         let bearer = CertificateName::authority(self.ledger.cluster)?.bearer;
-        let (key, path) = (new_key()?, self.dir.join("authority.pem"));
+        let (key, path) = (new_key()?, self.dir.join(OWN_IDENTITY));
         let (_, certificate) = self.sign(&Order { bearer, hosts: Vec::new(), days }, &key, earlier, entropy)?;
         write_identity(&path, &format!("{certificate}{}\n", text_of(&self.certificate())?.trim_end()), &key)?;
         Ok(path)
@@ -131,6 +145,18 @@ impl Authority {
         Err(CliError::Failed(format!(
             "the certificate of node {node} was revoked, or has another key; get a new token"
         )))
+    }
+
+    /// A certificate for the portal or the list refresh of a node that joins. Several nodes share each such name.
+    pub(crate) fn certify_service(
+        &mut self,
+        bearer: Bearer,
+        key: &PublicKey,
+        now: UnixMillis,
+        entropy: &dyn Entropy,
+    ) -> Result<String, CliError> {
+        let _lock = self.lock()?;
+        Ok(self.certify(&Order { bearer, hosts: Vec::new(), days: RENEWED_DAYS }, key, now, entropy)?.1)
     }
 
     /// The holder of a certificate of this CA, unless it is revoked.

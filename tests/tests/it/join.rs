@@ -1,12 +1,16 @@
 //! Growing a cluster with tokens, and renewing its certificates.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use model::base::time::Clock;
+use model::crypto::totp::{CodeDigest, CodeSecret, step_of};
 use portcullis_tests::{Cli, Installation, MovedClock, Program, SystemClock, binary, wait_for};
 use serde_json::{Value, json};
 
@@ -64,7 +68,8 @@ fn one_node_grows_to_three_voters_by_joining_and_writes_outlive_the_first() {
 
     others[0].serve();
     expect_nodes(&cli, json!([[1, "up", all], [2, "up", 0], [3, "joining", 0]]));
-    others[1].serve();
+    let ready = others[1].serve();
+    assert_eq!((ready["sections"].as_object().unwrap().len(), &ready["failed"]), (3, &json!([])), "{ready}");
     let list = expect_nodes(&cli, json!([[1, "up", all], [2, "up", all], [3, "up", all]]));
     assert_eq!(list["nodes"][2]["zone"], "b");
     let log = first.log() + &others[0].log() + &others[1].log();
@@ -109,7 +114,10 @@ fn one_node_grows_to_three_voters_by_joining_and_writes_outlive_the_first() {
 fn a_port_never_votes_and_a_node_that_lost_its_disk_does_not_return() {
     let first = founded();
     let (cli, all) = (first.cli(), groups(&first.cli()));
-    let (mut port, mut core) = (joined(&cli, &["--port", "2404"]), joined(&cli, &[]));
+    let (mut port, mut core) = (joined(&cli, &["--port", "2404"]), joined(&cli, &["--without", "authority"]));
+    let has = |node: &Installation| ["portal", "refresh", "authority"].map(|name| node.dir().join(name).exists());
+    assert_eq!([has(&port), has(&core)], [[true, false, false], [true, true, false]]);
+    assert_ne!(text(&port.dir(), "portal/cookie.key"), text(&first.dir(), "portal/cookie.key"));
     let files = [&port, &core].map(|it| text(&it.dir(), "portcullis.toml"));
     assert_eq!(files.map(|it| (it.contains("spool-dir"), it.contains("backup-dir"))), [(true, false), (false, true)]);
     port.serve();
@@ -261,4 +269,138 @@ fn certificates_renew_themselves_unless_their_holder_was_removed_or_revoked() {
     let renew = ["authority", "renew", "--once", "--from", authority.as_str(), "--dir", "node"];
     second.run(&renew).fails(7, &["node 2 is not a member"]);
     assert_eq!(text(&second.dir(), "node/identity.pem"), aged);
+}
+
+/// A browser's cookies, which it sends to every portal, as it would to a name that they share.
+#[derive(Default)]
+struct Browser(BTreeMap<String, String>);
+
+impl Browser {
+    /// Gets a page, or posts a form. Returns the status and the whole response.
+    fn send(&mut self, portal: &str, path: &str, form: &[(&str, &str)]) -> (u16, String) {
+        let encoded = |text: &str| String::from_iter(text.bytes().map(|byte| format!("%{byte:02X}")));
+        let body = Vec::from_iter(form.iter().map(|(name, value)| format!("{name}={}", encoded(value)))).join("&");
+        let cookies = Vec::from_iter(self.0.iter().map(|(name, value)| format!("{name}={value}"))).join("; ");
+        let (method, host) = (if form.is_empty() { "GET" } else { "POST" }, portal.trim_start_matches("http://"));
+        let request = format!(
+            "{method} {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\nCookie: {cookies}\r\n\
+             Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{body}",
+            body.len()
+        );
+        let (mut stream, mut response) = (TcpStream::connect(host).unwrap(), String::new());
+        stream.set_read_timeout(Some(SOON)).unwrap();
+        stream.write_all(request.as_bytes()).unwrap();
+        stream.read_to_string(&mut response).unwrap();
+        for cookie in response.lines().filter_map(|line| line.strip_prefix("set-cookie: ")) {
+            let (name, value) = cookie.split(';').next().unwrap().split_once('=').unwrap();
+            self.0.insert(name.into(), value.into());
+        }
+        (response[9..12].parse().unwrap(), response)
+    }
+
+    /// Follows an administrator's invitation at a portal, which ends with a session.
+    fn accept(&mut self, portal: &str, user: &str, link: &str) {
+        let between = |text: &str, start: &str, ends: &[char]| {
+            let (_, rest) = text.split_once(start).unwrap_or_else(|| panic!("no {start} in {text}"));
+            rest.split(ends).next().unwrap().to_string()
+        };
+        let field = |page: &str, name: &str| between(page, &format!("name=\"{name}\" value=\""), &['"']);
+        let (csrf, secret) = (field(&self.send(portal, "/invite", &[]).1, "csrf"), between(link, "secret=", &['&']));
+        let password = "harbour lantern quince meadow";
+        let account = [("csrf", csrf.as_str()), ("user", user), ("agency", "CBP"), ("port", "2404")];
+        let chosen = [("enrolment", secret.as_str()), ("new_password", password), ("repeated", password)];
+        let (_, page) = self.send(portal, "/invite/password", &[&account[..], &chosen[..]].concat());
+        let [key, digest] = ["secret=", "algorithm="].map(|name| between(&page, name, &['&', '"']));
+        let digest = CodeDigest::from_code(&digest.to_lowercase()).unwrap();
+        let code = CodeSecret::of_base32(digest, &key).unwrap().code(step_of(SystemClock.now()));
+        let enrolled = field(&page, "enrolled");
+        let form =
+            [("csrf", csrf.as_str()), ("enrolled", enrolled.as_str()), ("code", code.as_str()), ("consent", "on")];
+        let (status, page) = self.send(portal, "/invite/finish", &form);
+        assert_eq!(status, 303, "{page}");
+    }
+
+    /// Whether a page that a node fills for the session's user shows the other administrator.
+    fn sees(&mut self, portal: &str, other: &str) -> bool {
+        let (status, page) = self.send(portal, "/accounts", &[]);
+        status == 200 && page.contains(other)
+    }
+}
+
+/// Serves a list of one entry once, and returns its URL.
+fn serve_list() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}/list.csv", listener.local_addr().unwrap());
+    std::thread::spawn(move || {
+        let (mut stream, body) = (listener.accept().unwrap().0, "ref,name\nA,Odalys Brightwater\n");
+        BufReader::new(&stream).lines().map(Result::unwrap).take_while(|line| !line.is_empty()).for_each(drop);
+        let answer = format!("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        stream.write_all(answer.as_bytes()).unwrap();
+    });
+    url
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn losing_the_first_node_for_good_stops_no_sign_in_refresh_renewal_revocation_or_join() {
+    let mut first = founded();
+    let (all, founded, lost) = (groups(&first.cli()), first.founded().clone(), authority_of(&first));
+    let mut others = [joined(&first.cli(), &[]), joined(&first.cli(), &[])];
+    let portals = others.each_mut().map(|node| node.serve()["portal"].as_str().unwrap().to_string());
+    let [second, third] = &others;
+    expect_nodes(&first.cli(), json!([[1, "up", all], [2, "up", all], [3, "up", all]]));
+    let link = |at: usize| founded["administrators"][at]["link"].as_str().unwrap();
+    let mut ann = Browser::default();
+    ann.accept(founded["portal"].as_str().unwrap(), "ann", link(0));
+    let folders = [first.dir().join("admins/ann"), second.dir().join("authority"), second.dir().join("node")];
+    wait_for("ann learns the nodes, and node 2 the authorities", SOON, || {
+        first.cli().json(&["whoami"]);
+        let read = |dir: &Path, name: &str| serde_json::from_slice::<Value>(&fs::read(dir.join(name)).ok()?).ok();
+        let knows_all = |dir: &Path| Some(read(dir, "authorities.json")?.as_array()?.len() == 3);
+        let members = read(&folders[0], "context.json.members")?["members"].as_array()?.len();
+        (members >= 2 && knows_all(&folders[1])? && knows_all(&folders[2])?).then_some(())
+    });
+    let handed_over = tempfile::tempdir().unwrap();
+    let context = handed_over.path().join("ann/context.json");
+    fs::rename(&folders[0], handed_over.path().join("ann")).unwrap();
+    first.kill();
+    drop(first);
+    let cli = Cli::with_context(&context);
+    expect_nodes(&cli, json!([[1, "down", all], [2, "up", all], [3, "up", all]]));
+
+    for portal in &portals {
+        wait_for("the session works at another portal", SOON, || ann.sees(portal, "bob").then_some(()));
+        assert!(!Browser::default().sees(portal, "bob"));
+    }
+    Browser::default().accept(&portals[1], "bob", link(1));
+
+    cli.json(&["source", "set", "partner", "--url", &serve_list()]);
+    let refreshed = third.run_in(&third.dir().join("refresh"), &["source", "refresh"]).ok().json();
+    assert_eq!(refreshed["result"], "imported", "{refreshed}");
+
+    // Node 2 is configured to renew at the lost authority.
+    assert!(text(&second.dir(), "portcullis.toml").contains(&format!("renew-from = \"{lost}\"")));
+    let aged = age(second, 2, &second.dir());
+    wait_for("a renewal", SOON, || (text(&second.dir(), "node/identity.pem") != aged).then_some(()));
+
+    wait_for("another authority takes over", SOON, || (cli.json(&["node", "list"])["authority"] != lost).then_some(()));
+    assert!(!cli.run(&["doctor"]).stdout.contains("silent-authority"));
+    let added = third.run(&["--context", context.to_str().unwrap(), "node", "add"]).ok().json();
+    let mut fourth = Installation::empty();
+    let new = fourth.run(&["join", added["token"].as_str().unwrap()]).ok().json();
+    assert_eq!((&new["node"], &new["sections"]), (&json!(4), &json!(["node", "authority", "portal", "refresh"])));
+    let portal = fourth.serve()["portal"].as_str().unwrap().to_string();
+    wait_for("the session works at the new portal", SOON, || ann.sees(&portal, "bob").then_some(()));
+
+    // Two authorities revoke at the same time what the lost one issued.
+    let serials = [(second, "node/1"), (third, "user/bob")].map(|(at, name)| {
+        at.run(&["pki", "revoke", "authority", name]).ok().json()[0]["serial"].as_str().unwrap().to_string()
+    });
+    wait_for("both revocations reach every node", SOON, || {
+        let has_both = |node: &&Installation| {
+            let list = channel::authority::RevocationList::only_in(&text(&node.dir(), "node/revoked.pem")).unwrap();
+            serials.iter().all(|serial| list.revoked.iter().any(|(revoked, _)| revoked == serial))
+        };
+        [second, third, &fourth].iter().all(has_both).then_some(())
+    });
 }

@@ -26,7 +26,7 @@ pub(crate) enum Command {
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
-    /// Run the authority, the only process that reads the CA's key.
+    /// Run an authority, the only kind of process that reads the CA's key.
     Serve(ServeArgs),
     /// Keep the certificate and the revocation list in a folder current.
     Renew(RenewArgs),
@@ -59,7 +59,7 @@ pub(crate) struct ServeArgs {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct RenewArgs {
-    /// The authority.
+    /// An authority; the others are learned from it.
     #[arg(long, value_name = "HOST:PORT")]
     from: String,
     /// A folder with identity.pem, ca.pem and revoked.pem.

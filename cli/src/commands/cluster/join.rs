@@ -6,6 +6,7 @@ use cli_base::error::CliError;
 use cli_base::files::{read_all, read_up_to};
 
 use crate::context::Globals;
+use crate::install::config::Kind;
 use crate::joining::join::{self, Choices, NewNode};
 use crate::joining::token::Token;
 
@@ -20,10 +21,11 @@ pub(crate) enum Command {
 
 const HELP: &str = "\
 It makes a key, gets the node's ID, certificate, root key and settings from the cluster's authority, and writes
-portcullis.toml. `portcullis serve` then makes the node a member. If the command is interrupted, run it again in the same
-folder. Other users of a machine can see a command's arguments, so on a shared one give the token as a file or as -.
+portcullis.toml. It also sets up a portal and, on a core node, an authority and a list refresh, unless the token excludes
+them. `portcullis serve` then makes the node a member. If the command is interrupted, run it again in the same folder.
+Other users of a machine can see a command's arguments, so on a shared one give the token as a file or as -.
 
-JSON: {\"node\",\"address\",\"port\"}.
+JSON: {\"node\",\"address\",\"port\",\"sections\",\"portal\"}.
 
 Examples:
   portcullis join pcl1_...
@@ -57,11 +59,14 @@ pub(crate) async fn run(globals: &Globals, Command::Join(args): Command) -> Resu
     let text = read_token(token, token_file.as_deref())?;
     let token = Token::parse(&text).map_err(|error| CliError::flag("token", error))?;
     let node = join::run(&dir, &token, &Choices { backup_place, spools: spool_dir, api_port: None }).await?;
-    globals.output.show(&node, |NewNode { node, address, .. }| {
-        format!(
-            "This is node {node} at {address}. Run `portcullis serve` in {} to make it a member.",
-            folder_text(&dir)
-        )
+    globals.output.show(&node, |NewNode { node, address, sections, portal, .. }| {
+        let mut lines = vec![format!("This is node {node} at {address}.")];
+        lines.extend(portal.iter().map(|url| format!("Its portal is at {url}.")));
+        if sections.contains(&Kind::Authority.name()) {
+            lines.push("Its folder `authority` holds the CA's key, which can issue any certificate.".into());
+        }
+        lines.push(format!("Run `portcullis serve` in {} to make it a member.", folder_text(&dir)));
+        lines.join("\n")
     })
 }
 

@@ -1,6 +1,7 @@
 //! `node`: adds, lists and drains nodes.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use cli_base::error::CliError;
 use cli_base::output::note;
@@ -12,9 +13,13 @@ use super::placement::{Wait, follow};
 use super::rebalance::unchecked_spools;
 use crate::context::Globals;
 use crate::install::site;
-use crate::joining::token::{self, JoinKey};
+use crate::joining::token::{self, JoinKey, Service, Token};
+use crate::joining::{peers, renew};
 use crate::view::nodes::Nodes;
 use crate::view::placement::Placement;
+
+/// How long `node add` waits for each authority.
+const AUTHORITY_WAIT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -45,7 +50,8 @@ pub(crate) enum Verb {
 }
 
 const ADD_HELP: &str = "\
-Whoever uses the token gets a node's certificate and the root key file, so treat it like the root key. The cluster admits
+Whoever uses the token gets a node's certificate and the root key file. A core node also gets a portal, a list refresh
+and an authority with the CA's key; a port's node gets only a portal. Treat the token like those keys. The cluster admits
 the node when it starts. Once there are three core nodes, every group has three voters. Needs feature level 13, the
 authority that `init` sets up, and the right to read that authority's file join.key.
 
@@ -53,6 +59,7 @@ JSON: {\"token\",\"expires_at\"}.
 
 Examples:
   portcullis node add --zone hall-b
+  portcullis node add --without authority,refresh
   portcullis node add --port 2404 --host lane-server.example";
 
 const LIST_HELP: &str = "\
@@ -79,6 +86,9 @@ pub(crate) struct AddArgs {
     /// The name or IP address at which others reach it [default: the address that it joins from].
     #[arg(long)]
     host: Option<String>,
+    /// Do not give it these sections, separated by commas.
+    #[arg(long, value_name = "SECTION", value_enum, value_delimiter = ',')]
+    without: Vec<Service>,
     /// How long the token can be used.
     #[arg(long, value_name = "MINUTES", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=1_440))]
     valid_minutes: u32,
@@ -133,21 +143,48 @@ fn find_key(named: Option<PathBuf>, context: &Path) -> Result<JoinKey, CliError>
 }
 
 async fn add(globals: &Globals, args: AddArgs) -> Result<(), CliError> {
-    let AddArgs { port, region, zone, host, valid_minutes, join_key } = args;
+    let AddArgs { port, region, zone, host, without, valid_minutes, join_key } = args;
     let (context, path) = (globals.acting_for(Function::ClusterAdministration)?, globals.context_path()?);
     let key = find_key(join_key, path)?;
     let Some(tls) = &context.tls else {
         return Err(CliError::Usage("a token pins the cluster's CA, and the context names none".into()));
     };
+    let mut services =
+        if port.as_ref().is_some_and(|code| !code.is_empty()) { vec![Service::Portal] } else { Service::ALL.to_vec() };
+    services.retain(|service| !without.contains(service));
     let [region, zone, port, host] = [region, zone, port, host].map(Option::unwrap_or_default);
     let site = Some(v1::JoinSite { region, zone, port });
     let order = v1::CreateJoinTokenRequest { token_sha256: Vec::new(), valid_seconds: valid_minutes * 60, site, host };
-    let (token, expires_at) = token::issue(&context.client(path)?, &tls.ca, &key, order).await?;
+    let (mut token, expires_at) =
+        token::issue_allowing(&context.client(path)?, &tls.ca, &key, order, &services).await?;
+    match answering_authority(&token, path).await {
+        Some(address) => token.authority = address,
+        None => note(format!(
+            "warning: the authority at {} does not answer from here. If it has just failed, make a new token in a \
+             minute, when another authority has taken over.",
+            token.authority
+        )),
+    }
+    let keys = if services.contains(&Service::Authority) { "the root key and the CA's key" } else { "the root key" };
     note(format!(
         "In an empty folder, before {expires_at}, run `portcullis join TOKEN` and then `portcullis serve`. The token works \
-         once and gives the root key: keep it secret."
+         once and gives {keys}: keep it secret."
     ));
     globals.output.show(&Minted { token: token.to_text(), expires_at }, |it| it.token.clone())
+}
+
+/// The authority that the cluster named for a token or, if it is silent, one that the local authority's folder knows.
+async fn answering_authority(token: &Token, context: &Path) -> Option<String> {
+    let mut addresses = site::authority_dir(context).map(|dir| peers::saved(&dir)).unwrap_or_default();
+    addresses.retain(|address| *address != token.authority);
+    addresses.insert(0, token.authority.clone());
+    for address in addresses {
+        let answer = tokio::time::timeout(AUTHORITY_WAIT, renew::probe(&address, &token.ca_sha256)).await;
+        if matches!(answer, Ok(Ok(()))) {
+            return Some(address);
+        }
+    }
+    None
 }
 
 async fn list(globals: &Globals) -> Result<(), CliError> {
@@ -204,11 +241,11 @@ fn after_removal(node: u64, context: &Path) -> String {
     let authority = site::authority_dir(context).map_or("AUTHORITY_DIR".into(), |dir| dir.display().to_string());
     format!(
         "Node {node} is removed. Next:
-  1. Stop it. If its portcullis.toml has other sections, remove only [node]. An [authority] there first needs copies of
-     the node's settings and root key: see \"Remove a node\" in the manual.
-  2. Erase only its folder `node`, which holds the root key; move out any backups that you need. Keep what is beside it:
-     `authority` is the cluster's CA, and `admins` has the administrators' keys.
-  3. Revoke its certificate: `portcullis key pki revoke {authority} node/{node}`."
+  1. Revoke its certificate at an authority that stays: `portcullis key pki revoke {authority} node/{node}`.
+  2. Stop it, move out any backups that you need, and erase its folder `node`, which holds the root key.
+  3. If it has a folder `authority`, it holds the CA's key, which no revocation withdraws. Erase that folder too if another
+     authority runs, and otherwise keep it. If the machine is out of your control, replace the CA.
+Keep any folder `admins`, which has the administrators' keys. See \"Remove a node\" in the manual."
     )
 }
 

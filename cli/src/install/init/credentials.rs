@@ -27,8 +27,10 @@ use crate::context::{Context, TlsContext};
 use crate::install::config::Kind;
 use crate::install::consent::ASK;
 use crate::install::folder::{CA, CERTIFICATE, CONTEXT, KEY, REVOKED, SIGNING_KEY, create_private};
+use crate::install::keys::RUN_AS;
 use crate::install::sections;
 use crate::install::site::{Addresses, PORTAL_CERTIFICATE};
+use crate::joining::grant::COPIES;
 use crate::joining::token::JoinKey;
 use crate::pki::{Authority, Order, RENEWED_DAYS};
 use crate::signing_key;
@@ -36,7 +38,7 @@ use crate::signing_key;
 const PERSON_DAYS: u64 = 365;
 /// The longest certificate validity that Apple's systems accept.
 const HTTPS_DAYS: i64 = 825;
-pub(in crate::install) const PURPOSE: &str = "administration";
+pub(crate) const PURPOSE: &str = "administration";
 
 pub(super) struct CreatedCredentials {
     pub(super) cluster: ClusterId,
@@ -99,6 +101,7 @@ pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<Creat
         let usual = context(plan, user, station.map_or(options.station(), String::as_str));
         write_context(plan, &dir, &Context { signing_key: Some(SIGNING_KEY.into()), ..usual })?;
     }
+    copy_for_authority(plan)?;
     Ok(CreatedCredentials { cluster: issuer.cluster, portal_sha256 })
 }
 
@@ -203,9 +206,22 @@ async fn create_root_key(plan: &Plan, entropy: &SystemEntropy) -> Result<(), Cli
     Ok(())
 }
 
+/// Gives an authority that runs as another OS user copies of the files that it hands to joiners.
+fn copy_for_authority(plan: &Plan) -> Result<(), CliError> {
+    let user_of = |kind: Kind| plan.config.section(kind)?.text(RUN_AS);
+    let Some(user) = user_of(Kind::Authority) else { return Ok(()) };
+    for (kind, key, copy) in COPIES {
+        if let Some(file) = plan.config.path(kind, key).filter(|_| user_of(kind).as_ref() != Some(&user)) {
+            let content = Zeroizing::new(read(&file).map_err(|error| CliError::path(&file, error))?);
+            write_secret(&plan.folder.of(Kind::Authority).join(copy), content.as_slice())?;
+        }
+    }
+    Ok(())
+}
+
 /// Writes a certificate for browsers, and returns its SHA-256. If the cluster's CA signed it, clients would accept the
 /// portal as the node on the same host.
-fn self_signed(hosts: &[String], certificate: &Path, key_file: &Path) -> Result<String, CliError> {
+pub(crate) fn self_signed(hosts: &[String], certificate: &Path, key_file: &Path) -> Result<String, CliError> {
     let failed = |error: rcgen::Error| CliError::Failed(format!("the portal's certificate cannot be made: {error}"));
     let now = OffsetDateTime::UNIX_EPOCH + Duration::from_secs(SystemClock.now().0 / 1_000);
     let mut params = CertificateParams::new(hosts.to_vec()).map_err(failed)?;

@@ -10,7 +10,7 @@ use super::Options;
 use crate::install::config::{Config, Kind, Section, absolute};
 use crate::install::folder::{ADMINS, CONTEXT, Folder, REVOKED, ROOT_KEY};
 use crate::install::keys::{RENEW_FROM, RUN_AS};
-use crate::install::ports::{Ports, address, is_loopback};
+use crate::install::ports::Ports;
 use crate::install::sections;
 
 pub(super) const NODE_ID: u64 = 1;
@@ -124,12 +124,8 @@ fn node(options: &Options, ports: &Ports) -> Result<Section, CliError> {
 }
 
 fn authority(options: &Options, node: &Section, ports: &Ports) -> Result<Section, CliError> {
-    let (host, dir) = (options.host(), Kind::Authority.name());
-    let mut authority = Section::new(Kind::Authority).with("dir", dir).with("listen", address(host, ports.authority));
-    if !is_loopback(host) {
-        authority.set("bind", sections::bound(host, ports.authority));
-    }
-    authority.set("nodes", Vec::from_iter(node.text("listen")));
+    let dir = Kind::Authority.name();
+    let mut authority = sections::authority(Vec::from_iter(node.text("listen")), options.host(), ports);
     if let Some(shared) = &options.backup {
         authority.set("backup-place", sections::place(shared)?);
     }

@@ -9,7 +9,9 @@ use cli_base::error::CliError;
 use client::v1;
 use lists::{Format, ReadOptions};
 use model::access::function::Function;
+use model::base::error::RefusalCode;
 use model::base::ids::SourceList;
+use model::base::time::UnixMillis;
 use model::records::source::{TEXT_BYTES_MAX, Validator};
 use model::records::travel_document::feed_of;
 use serde::Serialize;
@@ -113,7 +115,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         return Ok(());
     }
     let tokens: Vec<Token> = args.tokens.iter().map(|flag| token(flag)).collect::<Result<_, _>>()?;
-    let all = globals.client_for(Function::ListImport)?.sources().await?;
+    let client = globals.client_for(Function::ListImport)?;
+    let all = client.sources().await?;
     let sources: Vec<v1::SourceInfo> = match args.sources.is_empty() {
         true => all.into_iter().filter(|source| !source.urls.is_empty()).collect(),
         false => args.sources.iter().map(|name| super::find(&all, name)).collect::<Result<_, _>>()?,
@@ -126,7 +129,17 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         return Err(CliError::Usage("a source needs a URL first: `portcullis source set NAME --url URL`".into()));
     }
     let mut failed = Vec::new();
-    for info in sources {
+    // Under `serve`, other nodes refresh the same sources.
+    let every = std::env::var(crate::discovery::REFRESH_SECONDS).ok().and_then(|text| text.parse::<u64>().ok());
+    let every = every.filter(|_| crate::child::is_supervised());
+    for mut info in sources {
+        if let Some(seconds) = every {
+            // Read it again, since the earlier sources may have taken long.
+            info = client.sources().await?.into_iter().find(|it| it.source == info.source).unwrap_or(info);
+            if info.urls.is_empty() || is_attended(&info, seconds, client.cluster_time()) {
+                continue;
+            }
+        }
         let mut line = Refreshed { source: info.source.clone(), result: "not-modified", error: None, import: None };
         let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
         match refresh(globals, &args, &tokens, &info, &mut line).await {
@@ -134,6 +147,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
             // Stop here: recording the failure and refreshing the other sources would be refused too, and each refusal
             // counts towards suspending the account.
             Err(Failure::Import(CliError::Client(error))) if error.counts_against_account() => return Err(error.into()),
+            // The import that took over records its own result.
+            Err(Failure::Import(CliError::Client(error)))
+                if every.is_some() && error.code == RefusalCode::ImportSuperseded.code() =>
+            {
+                continue;
+            }
             Err(failure) => (record.error, line.error) = (failure.recorded_text(), Some(failure.to_string())),
         }
         if !args.guards.dry_run
@@ -159,6 +178,15 @@ fn user_agent(text: &str) -> Result<String, String> {
         true => Ok(text.to_string()),
         false => Err(format!("expected 1 to {USER_AGENT_BYTES_MAX} printable ASCII characters")),
     }
+}
+
+/// Whether a refresh that runs at this interval leaves a source to another: the source was confirmed within half the
+/// interval, or an import of it began within the interval and has not ended. A refresh's own last run is never so recent.
+fn is_attended(info: &v1::SourceInfo, every_seconds: u64, now: UnixMillis) -> bool {
+    let under_way = info.last.as_ref().filter(|run| run.result == "incomplete");
+    let begun = under_way.and_then(|run| UnixMillis::read("at", &run.at).ok());
+    info.age_seconds.is_some_and(|age| age < every_seconds / 2)
+        || begun.is_some_and(|at| now.since(at) / 1_000 < every_seconds)
 }
 
 fn token(flag: &str) -> Result<Token, CliError> {
@@ -264,6 +292,26 @@ fn file_name(url: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
+    use client::v1;
+    use model::base::time::UnixMillis;
+
+    #[test]
+    fn a_source_that_another_refresh_has_just_confirmed_or_is_importing_is_skipped() {
+        let now = UnixMillis(1_800_000_000_000);
+        for (age_seconds, result, begun_seconds_ago, is_skipped) in [
+            (Some(1_799), "imported", 9_000, true),
+            (Some(1_800), "imported", 1_800, false),
+            (None, "incomplete", 3_599, true),
+            (None, "incomplete", 3_600, false),
+        ] {
+            let at = now.before(begun_seconds_ago * 1_000).rfc3339();
+            let last = Some(v1::ImportRun { result: result.into(), at, ..Default::default() });
+            let info = v1::SourceInfo { age_seconds, last, ..Default::default() };
+            assert_eq!(super::is_attended(&info, 3_600, now), is_skipped, "{info:?}");
+        }
+        assert!(!super::is_attended(&v1::SourceInfo::default(), 3_600, now));
+    }
+
     #[test]
     fn a_user_agent_is_one_short_line() {
         assert!(super::user_agent("Mozilla/5.0 (X11; Linux x86_64)").is_ok());

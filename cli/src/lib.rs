@@ -12,6 +12,7 @@ mod functions;
 pub mod identity;
 mod install;
 mod joining;
+mod kubernetes;
 mod log_ons;
 mod messages;
 pub mod pki;

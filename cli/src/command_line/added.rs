@@ -12,6 +12,7 @@ pub(super) fn all() -> Vec<Addition> {
         top_level(commands::cluster::join::run),
         top_level(commands::cluster::node::run),
         top_level(commands::cluster::authority::run),
+        top_level(crate::kubernetes::command::run),
         top_level(commands::cluster::status::run),
         top_level(commands::cluster::self_test::run),
         top_level(commands::cluster::recover::run),

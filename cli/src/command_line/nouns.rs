@@ -71,8 +71,8 @@ const NOUNS: &[Noun] = &[
     Noun { name: "key", about: "Manage certificates and root keys", commands: &["pki", "root-key"] },
     Noun {
         name: "service",
-        about: "Run the portal, the gateway, a witness or the certificate authority by itself",
-        commands: &["portal", "gateway", "witness", "authority"],
+        about: "Run the portal, the gateway or another service by itself",
+        commands: &["portal", "gateway", "witness", "authority", "controller"],
     },
 ];
 

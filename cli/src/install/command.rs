@@ -182,6 +182,18 @@ pub(crate) async fn run(globals: &Globals, command: Command) -> Result<(), CliEr
     globals.output.show(&founded, to_text)
 }
 
+/// The options that these flags of `init` give.
+pub(crate) fn options_from(flags: &[String]) -> Result<Options, CliError> {
+    #[derive(clap::Parser)]
+    #[command(no_binary_name = true)]
+    struct Flags {
+        #[command(flatten)]
+        args: InitArgs,
+    }
+    let parsed = <Flags as clap::Parser>::try_parse_from(flags);
+    parsed.map_err(|error| CliError::Usage(format!("init: {}", parse::complaint(&error.to_string()))))?.args.options()
+}
+
 /// `ID=NAME`, or an id that is its own name.
 fn named(text: &str) -> (String, String) {
     let (id, name) = text.split_once('=').unwrap_or((text, text));

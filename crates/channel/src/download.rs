@@ -129,12 +129,18 @@ pub(crate) fn agent(user_agent: &str, url: &str, authorities: &Path) -> Result<A
         // A redirect or a proxy could send a plaintext request to another machine.
         return Ok(config.max_redirects(0).proxy(None).build().into());
     }
+    Ok(config.https_only(true).tls_config(tls_trusting(authorities)?).build().into())
+}
+
+/// TLS settings that trust only the CAs in a PEM file.
+#[doc(hidden)]
+pub fn tls_trusting(authorities: &Path) -> Result<TlsConfig, FileError> {
     let roots = pem::<CertificateDer>(authorities, &read(authorities)?)?;
     let roots: Vec<_> = roots.iter().map(|root| Certificate::from_der(root).to_owned()).collect();
     let tls = TlsConfig::builder()
         .root_certs(RootCerts::new_with_certs(&roots))
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
-    Ok(config.https_only(true).tls_config(tls.build()).build().into())
+    Ok(tls.build())
 }
 
 fn attempt(

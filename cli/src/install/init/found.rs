@@ -20,7 +20,7 @@ use model::cluster::feature::Feature;
 use model::crypto::certificate::CertificateName;
 
 use super::plan::{NODE_ID, Plan};
-use super::{Administrator, Draft, Person, REFRESH_USER};
+use super::{Administrator, CONTROLLER_USER, Draft, Person, REFRESH_USER};
 use crate::child::Signals;
 use crate::context::Context;
 use crate::founding::{Agency, Founder, Founding, Role};
@@ -142,7 +142,7 @@ pub(super) async fn set_up(
     first.found(founding.to_message()?, secret.as_bytes()).await?;
 
     let mut people = Vec::new();
-    for founder in founding.founders.iter().filter(|founder| founder.user != REFRESH_USER) {
+    for founder in founding.founders.iter().filter(|founder| ![REFRESH_USER, CONTROLLER_USER].contains(&founder.user.as_str())) {
         // Enrolment takes a request from each of two administrators, and the first must not come from the account's own
         // holder.
         let by = if founder.user == national[0] { [&second, &first] } else { [&first, &second] };

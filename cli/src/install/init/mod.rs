@@ -19,9 +19,10 @@ use model::base::ids::ClusterId;
 use model::base::time::Clock;
 use serde::Serialize;
 
-pub(super) use credentials::{Issuer, PURPOSE};
+pub(super) use credentials::Issuer;
+pub(crate) use credentials::{PURPOSE, self_signed};
 pub(crate) use found::{change_by_both, client_of, enact, founding_flags, set_profile};
-pub(crate) use options::{Administrator, Options, REFRESH_USER};
+pub(crate) use options::{Administrator, CONTROLLER_USER, Options, REFRESH_USER};
 
 use super::config::{Config, Kind, absolute};
 use super::folder::{ADMINS, Folder, create_private};
@@ -74,6 +75,13 @@ impl Draft {
     pub(crate) async fn new(options: &Options) -> Result<Self, CliError> {
         check(options)?;
         Self::of(Plan::new(options, Folder(absolute(&options.dir)?))?).await
+    }
+
+    /// Takes up a draft whose folder exists.
+    pub(crate) fn resume(options: &Options, cluster: ClusterId) -> Result<Self, CliError> {
+        let plan = Plan::new(options, Folder(absolute(&options.dir)?))?;
+        let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
+        Ok(Self { plan, created: CreatedCredentials { cluster, portal_sha256: None }, entropy })
     }
 
     async fn of(plan: Plan) -> Result<Self, CliError> {

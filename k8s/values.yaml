@@ -3,8 +3,8 @@ image:
   repository: registry.example/portcullis
   tag: 0.1.1
 
-# At least two, each as USER or "USER=Full Name". With them, the controller founds the cluster and runs it, so keep them in every
-# upgrade. Without them, you create the secrets and found the cluster by hand (README.md).
+# At least two, each as USER or "USER=Full Name", with USER in lower case. With them, the controller founds the cluster and runs it,
+# so keep them in every upgrade. Without them, you create the secrets and found the cluster by hand (README.md).
 administrators: []
 
 # The options of `portcullis init`. They apply only to the founding. An empty one has the default of `init`.
@@ -74,7 +74,7 @@ s3:
 # `root-key` with the key `cluster.key` before you install.
 rootKey: ""
 
-# An outside CA: the secret with ca.pem, optionally revoked.pem, and NAME.pem and NAME.key for each node-ID and user-ADMINISTRATOR,
+# An outside CA: the secret with ca.pem, revoked.pem, and NAME.pem and NAME.key for each node-ID and user-ADMINISTRATOR,
 # user-cluster-controller, user-list-refresh, portal-main and portal-gateway. Replace its content to renew them.
 certificates:
   secret: ""

@@ -1,4 +1,4 @@
-"""Runs the `sh` blocks of "Installing by hand" in docs/operate/install.md, and of kubernetes.md. They run in namespaces, which end
+"""Runs the `sh` blocks of "Installing by hand" in docs/operate/install.md, and in k8s/README.md. They run in namespaces, which end
 every process that they started; stand-ins/ emulates ssh, systemd and Kubernetes there."""
 
 import json
@@ -12,7 +12,7 @@ from . import live
 from .common import BIN, K8S, ROOT, Failed, Skipped, eventually, need, need_programs, none, run, scratch
 from .manifests import need_kustomize
 
-BY_HAND, PODS = "install.md", "kubernetes.md"
+BY_HAND, PODS = "install.md", "../../k8s/README.md"
 APART = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 # In memory, since the upper layer of a machine cannot lie within its lower one.
 DESK = """
@@ -87,8 +87,8 @@ def on_machines():
     follow(lines(BY_HAND, "Prepare", "Start three machines", "Bootstrap", "Finish"))
     # These appear with the first write or denial since a node's start, and the guide has neither after its restarts.
     unused = ("portcullis_index_records{", "portcullis_group_outbox_delivered_total", "portcullis_denied_total")
-    # The guide installs no gateway; the check `live` covers its series.
-    answered = eventually(lambda: live.all_answer("watch:9090", live.OF_AN_OUTAGE + live.UNPROVOKED + unused + ("gateway",)))
+    # The guide inspects nobody, and scrapes no gateway or portal; the check `live` covers their series.
+    answered = eventually(lambda: live.all_answer("watch:9090", live.OF_AN_OUTAGE + live.UNPROVOKED + unused + ("gateway", "portal", "verdicts", "decisions")))
     return f"the guide's lines end with a cluster under TLS, three verified backups, and {answered} queries of panels that answer"
 
 

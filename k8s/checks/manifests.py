@@ -80,7 +80,7 @@ def schemas():
     return f"{count} objects of {', '.join(overlays())}, the portal and the gateway fit {', '.join(versions)}; not the operator's kinds, for lack of a schema"
 
 
-def selects(selector, labels):
+def selects(selector: Any, labels: Any) -> bool:
     expressions = selector.get("matchExpressions", [])
     return selector.get("matchLabels", {}).items() <= labels.items() and all(
         it["operator"] == ("In" if labels.get(it["key"]) in it["values"] else "NotIn") for it in expressions
@@ -93,7 +93,7 @@ def pod_rules(pod: Any) -> Iterator[tuple[str, Any]]:
     yield "seccomp", outer.get("seccompProfile") == {"type": "RuntimeDefault"}
     yield "nothing of the host", not any(pod.get(key) for key in ("hostNetwork", "hostPID", "hostIPC"))
     yield "no token", pod.get("automountServiceAccountToken") is False
-    yield "plain volumes", all(set(it) <= {"name", "secret", "configMap", "emptyDir", "persistentVolumeClaim"} for it in pod["volumes"])
+    yield "plain volumes", all(set(it) <= {"name", "secret", "configMap", "projected", "emptyDir", "ephemeral", "persistentVolumeClaim"} for it in pod["volumes"])
     locked = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
     for container in pod["containers"] + pod.get("initContainers", []):
         yield "a read-only root, no capabilities, no escalation", container.get("securityContext") == locked
@@ -120,6 +120,7 @@ def port_rules(pod, objects, cores):
     labels, tolerated = pod["metadata"]["labels"], pod["spec"].get("tolerations", [])
     for taint in ("unreachable", "not-ready"):
         yield f"a port stays on a machine that is {taint}", {"key": f"node.kubernetes.io/{taint}", "operator": "Exists", "effect": "NoExecute"} in tolerated
+    yield "a port tolerates its machine's taint", {"key": "portcullis/port", "operator": "Exists", "effect": "NoSchedule"} in tolerated
     own = {it["kind"]: it["spec"] for it in objects if it["metadata"]["name"] == LANES}
     service, policy = own.get("Service", {}), own.get("NetworkPolicy", {})
     local = {"type": "NodePort", "externalTrafficPolicy": "Local", "publishNotReadyAddresses": True}
@@ -139,7 +140,8 @@ def cluster_rules(objects):
     yield "one core node away at most", budget["spec"].get("minAvailable") == len(cores) - 1 and chosen(budget["spec"]["selector"]) == cores
     closed = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
     yield "a network that is closed", closed in [it["spec"] for it in of_kind(objects, "NetworkPolicy")]
-    yield "services of all nodes", all(chosen({"matchLabels": it["spec"]["selector"]}) == nodes for it in of_kind(objects, "Service") if it["metadata"]["name"] != LANES)
+    served = {it["metadata"]["name"]: chosen({"matchLabels": it["spec"]["selector"]}) for it in of_kind(objects, "Service")}
+    yield "names for all nodes, and only core nodes for clients", served["peers"] == nodes and served["portcullis"] == cores
     for it in sets:
         if flag_of(it, "--port-code"):
             yield from port_rules(template(it), objects, cores)
@@ -237,9 +239,10 @@ def names():
     lines = [line for unit in K8S.glob("systemd/*.service")
              for line in re.findall(r"^ExecStart=\S*/(.*)", unit.read_text().replace("\\\n", ""), re.M)]
     lines += [" ".join(it["command"] + it["args"]) for name in CLIENTS for it in client_pod(name)["containers"]]
-    runbooks, install, pods = ((ROOT / "docs/operate" / page).read_text() for page in ("runbooks.md", "install.md", "kubernetes.md"))
+    runbooks, install = ((ROOT / "docs/operate" / page).read_text() for page in ("runbooks.md", "install.md"))
+    pods = (K8S / "README.md").read_text()
     # In these parts, a bare flag is the node's.
-    pages = [runbooks, install[install.index("\n## Installing by hand\n") :], pods[: pods.index("\n## Helm\n")]]
+    pages = [runbooks, install[install.index("\n## Installing by hand\n") :], pods[pods.index("\n## Installing by hand\n") : pods.index("\n### Helm without the controller\n")]]
     lines += [line for page in pages for line in re.findall(r"`(portcullis(?:-node)?\s[^`]*)`", page)]
     lines += [f"portcullis-node {flag}" for page in pages for flag in re.findall(r"`(--[a-z-]+)[^`]*`", page)]
     program = (BIN / "portcullis-node").read_bytes()

@@ -24,6 +24,9 @@ RESTORES = [
     [NEW_NODES, "--set=restore.from={/old/1,/old/2},restore.claim=old,volumes.data.class=fast"],
     [NEW_NODES, "--set=restore.from={s3://old/backups},s3.enabled=true,s3.cidrs={192.0.2.0/24}"],
 ]
+FOUNDING = "--set=administrators={ann,bob}"
+RESTORE = "--set=restore.from={/old},restore.claim=backup-node-1-0"
+PLAN = "--set=restore.reason=the data is lost"
 # Values that must be refused, and the key that the error must name.
 BAD_VALUES = {
     "nodes=[]": "nodes",
@@ -38,6 +41,25 @@ BAD_VALUES = {
     'portal.publicUrl="http://portal.example.gov"': "publicUrl",
     "portal.replica=3": "replica",
     'restore.from=["/old"]': "restore.claim",
+    'restore.reason="lost"': "restore.from",
+    'restore={"from": ["/old"], "claim": "old", "nodes": [4]}': "restore.nodes",
+    'restore={"from": ["/old"], "claim": "old", "nodes": [1]}': "restore.nodes",
+    'administrators=["ann"]': "administrators",
+    'administrators=["ann", "ann"]': "administrators",
+    'administrators=["ann", "Bob"]': "administrators",
+    "controller.enabled=true,firstStart.found=[1]": "firstStart",
+    'administrators=["ann", "bob"],controller.enabled=false': "controller.enabled",
+    'administrators=["ann", "bob"],firstStart.found=[1]': "firstStart",
+    'administrators=["ann", "bob"],nodes=[{"id": 1}, {"id": 2, "port": "1"}],lanes.cidrs=["192.0.2.0/24"]': "addresses",
+    'nodes=[{"id": 1, "addresses": ["192.0.2.1"]}]': "addresses",
+    'controller={"enabled": true, "account": {"user": "operator"}}': "agency",
+    'init.coursePassed=["yesterday"]': "coursePassed",
+    "init.ports=[2404]": "ports",
+    "refresh.enabled=true": "refresh.enabled",
+    'certificates.secret="issued"': "certificates.secret",
+    'keyService.socket="/run/kms/plugin.sock"': "keyService",
+    'singleSignOn.providers=[{"name": "a", "issuer": "b", "client_id": "c", "agency": "d"}]': "singleSignOn.cidrs",
+    'portal.serviceType="Ingress"': "serviceType",
 }
 
 
@@ -60,6 +82,9 @@ def comparable(objects: list[Any]) -> list[str]:
     for it in json.loads(json.dumps(objects)):
         if it["kind"] == "StatefulSet":
             template(it)["spec"]["containers"][0]["volumeMounts"].sort(key=lambda mount: mount["name"])
+        if (it["kind"], it["metadata"]["name"]) == ("Service", "portcullis"):
+            # The chart adds it only when it can see the pods, which the check `adoption` covers.
+            it["spec"]["selector"].pop("portcullis/role", None)
         if it["kind"] != "Namespace":
             texts.append(re.sub(r'"(portal|gateway)-\w{10}"', r'"\1"', json.dumps(it, indent=1, sort_keys=True)))
     return "\n".join(sorted(texts)).splitlines()
@@ -81,7 +106,7 @@ def chart() -> str:
     faults: list[str] = []
     with scratch() as work:
         for name, objects in overlays().items():
-            flags = [layout(name), f"--set={FIRST_START[name]}"]
+            flags = [layout(name), f"--set={FIRST_START[name]}", "--set=portal.metrics=true"]
             if name == "sharded":
                 flags, objects = flags + PORTAL, objects + [it for each in CLIENTS for it in client(each)]
             helm(work, "lint", "--strict", K8S, *flags)
@@ -154,7 +179,7 @@ def compose() -> str:
 
 
 def commands() -> str:
-    """Those of the Compose guide and of the chart's restore."""
+    """Those of the Compose guide and of the chart's jobs and deployments."""
     need("helm")
     need_programs()
     page = (ROOT / "docs/operate/install.md").read_text().replace("\\\n", "")
@@ -162,7 +187,8 @@ def commands() -> str:
     # `unknown` expects global flags after the command.
     lines = ["portcullis " + re.sub(r"^(--as \S+) (.*)", r"\2 \1", line) for line in found]
     with scratch() as work:
-        jobs = [job for flags in RESTORES for job in of_kind(rendered(work, *flags), "Job")]
+        jobs = [job for flags in [*RESTORES, [*RESTORES[0], PLAN]] for job in of_kind(rendered(work, *flags), "Job")]
+        jobs += of_kind(rendered(work, FOUNDING), "Deployment", "CronJob")
     lines += [" ".join(it["command"] + it["args"]) for job in jobs for it in template(job)["spec"]["containers"]]
     missing = [] if found else ["install.md has no Compose commands"]
     none([fault for line in lines for fault in unknown(line)] + missing)

@@ -28,7 +28,9 @@
     {{- $members := list -}}
     {{- range $nodes -}}
       {{- $members = append $members (printf "%d=%s:7000" (int .id) (include "portcullis.host" (list $ .id))) -}}
-      {{- include "portcullis.add" (list $container "args" (printf "--site=%d=%s/%s" (int .id) (.region | default "local") (.zone | default "default"))) -}}
+      {{- if or .region .zone -}}
+        {{- include "portcullis.add" (list $container "args" (printf "--site=%d=%s" (int .id) (list (.region | default "local") .zone | compact | join "/"))) -}}
+      {{- end -}}
     {{- end -}}
     {{- include "portcullis.add" (concat (list $container "args" (printf "--members=%s" (join "," $members)) (printf "--reason=%s" $values.restore.reason)) $values.restore.planArgs) -}}
     {{- include "portcullis.add" (list $pod.spec "volumes" (dict "name" "data" "ephemeral" (dict "volumeClaimTemplate" (dict "spec" $volume)))) -}}

@@ -45,7 +45,7 @@
   {{- if .Values.controller.account }}{{ fail "controller.account: is only for a release without `administrators`" }}{{ end -}}
 {{- end -}}
 {{- if and .Values.controller.account (not $parts.controller) }}{{ fail "controller.account: needs controller.enabled" }}{{ end -}}
-{{- if and $parts.issues (or $founders .Values.firstStart.join) }}{{ fail "firstStart: must be empty, since the controller starts the nodes" }}{{ end -}}
+{{- if and $parts.controller (or $founders .Values.firstStart.join) }}{{ fail "firstStart: must be empty, since the controller starts the nodes" }}{{ end -}}
 {{- if and $parts.refresh (not $parts.issues) }}{{ fail "refresh.enabled: needs `administrators` or controller.account" }}{{ end -}}
 {{- if and .Values.certificates.secret (not $parts.issues) }}{{ fail "certificates.secret: needs `administrators` or controller.account" }}{{ end -}}
 

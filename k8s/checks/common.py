@@ -3,6 +3,7 @@
 import contextlib
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import time
@@ -56,6 +57,11 @@ def eventually(attempt: Callable[[], Any], seconds: float = 180) -> Any:
             if time.monotonic() > end:
                 raise Failed(f"not within {seconds} s: {last}") from None
             time.sleep(0.5)
+
+
+def free_address() -> str:
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        return f"127.0.0.1:{probe.getsockname()[1]}"
 
 
 @contextlib.contextmanager

@@ -4,7 +4,6 @@ import json
 import os
 import re
 import signal
-import socket
 import subprocess
 import urllib.error
 import urllib.parse
@@ -12,7 +11,7 @@ import urllib.request
 
 import yaml
 
-from .common import BIN, K8S, ROOT, Failed, eventually, need, need_programs, none, run, scratch, started
+from .common import BIN, K8S, ROOT, Failed, eventually, free_address, need, need_programs, none, run, scratch, started
 from .rules import RULES, all_rules
 
 # Series that appear with their first event, which a cluster that is well does not have. These come when nodes are killed,
@@ -23,7 +22,18 @@ UNPROVOKED = (
     "portcullis_audit_archived_bytes",
     "portcullis_audit_publish_failures_total",
     "portcullis_budgets_spent_total",
+    'portcullis_calls_total{call=~"decide|dispose"',
+    "portcullis_partial_answers_total",
+    "portcullis_partner_failures_total",
+    "portcullis_parts_running",
+    "portcullis_repair_actions_total",
     "portcullis_reseal_failed_total",
+    "portcullis_scan_checks_total",
+    "portcullis_self_test_failures_total",
+    "portcullis_store_repairs_total",
+    'outcome!="ok"',
+    'portcullis_sign_ins_total{outcome="failed"}',
+    'state="ask-again"',
 )
 SELECTOR = re.compile(r"\b(?:(?:job:)?portcullis_[\w:]+|ALERTS|up)\b(?:\{.*?\})?", re.S)
 REFERENCE = ROOT / "docs/reference/metrics.md"
@@ -65,21 +75,18 @@ def all_answer(prometheus, excused, only=("",)):
 def reference_faults(texts):
     rows = re.findall(r"^\| `(\w+)` \| \w+ \|([^|]*)\|", REFERENCE.read_text(), re.M)
     table = {name: re.findall(r"\w+", labels) for name, labels in rows}
-    yield from (f"the node has no {name}" for name in UNPROVOKED if name not in table)
+    yield from (f"the node has no {name}" for name in re.findall(r"portcullis_\w+", " ".join(UNPROVOKED)) if name not in table)
     # A misspelt value, or one among several, finds nothing and is not missed.
     known = set(re.findall(r'[`"]([\w.-]+)[`"]', "".join(page.read_text() for page in (REFERENCE, *GUIDES)) + "".join(texts)))
     for query in [*panel_queries(), *(rule["expr"] for rule in all_rules())]:
         for selector in SELECTOR.findall(query):
-            if (name := re.sub(r"_(bucket|count)$", "", selector.partition("{")[0])).startswith("portcullis_"):
+            name = re.sub(r"_(bucket|count)$", "", selector.partition("{")[0])
+            # The reference is that of nodes.
+            if re.match(r"portcullis_(?!portal_|gateway_)", name):
                 for label, values in re.findall(r'(\w+)=~?"(.*?)"', selector):
                     if label not in ("job", "instance", "le"):
                         if label not in table.get(name, ()) or not set(values.split("|")) <= known:
                             yield f"neither served nor documented: {label}={values} of {name}"
-
-
-def free_address():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return f"127.0.0.1:{probe.getsockname()[1]}"
 
 
 def playground():
@@ -92,11 +99,15 @@ def playground():
             nodes = ready["nodes"]
             gateway = {"job_name": "gateway-portcullis", "static_configs": [{"targets": [ready["gateway"]["http"]]}]}
             scraped = {"job_name": "portcullis", "static_configs": [{"targets": [node["http"] for node in nodes]}]}
+            portal = {"job_name": "portal-portcullis", "static_configs": [{"targets": [free_address()]}]}
             often = {"scrape_interval": "2s", "evaluation_interval": "2s"}
-            (work / "prometheus.yml").write_text(yaml.safe_dump({"global": often, "rule_files": [str(RULES)], "scrape_configs": [scraped, gateway]}))
+            (work / "prometheus.yml").write_text(yaml.safe_dump({"global": often, "rule_files": [str(RULES)], "scrape_configs": [scraped, gateway, portal]}))
             address = free_address()
             flags = [f"--config.file={work}/prometheus.yml", f"--storage.tsdb.path={work}/series", f"--web.listen-address={address}"]
-            with started(work / "prometheus.log", "prometheus", *flags):
+            pages, metrics = free_address(), portal["static_configs"][0]["targets"][0]
+            serve = [BIN / "portcullis", "service", "portal", "--playground", work / "data", "--listen", pages, "--http", metrics]
+            with started(work / "portal.log", *serve), started(work / "prometheus.log", "prometheus", *flags):
+                eventually(lambda: get(f"http://{pages}/healthz"))
                 return well_ill_and_well(work, nodes, address)
 
 

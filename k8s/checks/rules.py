@@ -1,5 +1,6 @@
 """Rules, their unit tests and their runbooks, without a cluster."""
 
+import os
 import re
 import sys
 
@@ -56,10 +57,17 @@ def alerts():
     fired = {f"Portcullis{alert}" for case in cases.values() for at in case["fires"].values() for alert in at}
     wanted = [f"{rule['alert']} {rule['labels']['severity']}" for rule in all_alerts()]
     none(f"no case fires {alert}" for alert in wanted if alert not in fired)
-    tests = [unit_test(name, described["well"] | case.get("series", {}), case["fires"]) for name, case in cases.items()]
+    # Each evaluation runs every rule, so a case that lasts for days is evaluated less often.
+    by_interval = {"1m": [], "30m": []}
+    for name, case in cases.items():
+        interval = "30m" if max(map(int, case["fires"])) > 24 * 60 else "1m"
+        by_interval[interval].append(unit_test(name, described["well"] | case.get("series", {}), case["fires"]))
     with scratch() as work:
-        (work / "tests.yaml").write_text(yaml.safe_dump({"rule_files": [str(RULES)], "tests": tests}))
-        run("promtool", "test", "rules", work / "tests.yaml")
+        for interval, tests in by_interval.items():
+            file = {"rule_files": [str(RULES)], "evaluation_interval": interval, "tests": tests}
+            (work / f"{interval}.yaml").write_text(yaml.safe_dump(file))
+        # Collecting garbage less often saves much of promtool's time.
+        run("promtool", "test", "rules", *work.glob("*.yaml"), env=os.environ | {"GOGC": "400"})
     return f"promtool takes the rules; {len(cases)} cases fire each of {len(wanted)} alerts, and no others"
 
 

@@ -146,7 +146,7 @@ cases:
     fires: {3: [], 6: [SelfTestFailed critical, StoreRepaired warning], 20: [StoreRepaired warning], 70: []}
   the self-test makes no progress:
     series: {up: 1x4400, 'up{instance="b"}': 1x4400, portcullis_self_test_verified_timestamp_seconds: 7x4400}
-    fires: {60: [], 4330: [SelfTestOverdue warning]}
+    fires: {60: [], 4380: [SelfTestOverdue warning]}
   a node reports a condition:
     series: {'portcullis_node_condition{code="records-unverified",severity="warning"}': _x5 1x20}
     fires: {7: [], 12: [NodeCondition warning]}
@@ -209,3 +209,72 @@ cases:
   a partner sends bad rows, and later nothing:
     series: {'portcullis_gateway_dead_letters{interface="x"}': 2x9 0x30, 'portcullis_gateway_stale{interface="x"}': 0x19 1x20}
     fires: {6: [InterfaceDeadLetters warning], 15: [], 30: [InterfaceStale warning]}
+  a partner is dead for twenty minutes, while every call succeeds:
+    series:
+      portcullis_verdicts_total{port="2504",state="wait"}: 0+10000x90
+      portcullis_verdicts_total{port="2504",state="go"}: 0+10000x10 100000x19 110000+10000x59
+      portcullis_verdicts_total{port="2504",state="ask-again"}: 0x10 10000+10000x19 200000x59
+      portcullis_partial_answers_total{port="2504",state="ask-again",missing="partners"}: 0x10 10000+10000x19 200000x59
+      portcullis_partner_failures_total{port="2504",partner="ncic",status="failed"}: 0x10 10000+10000x19 200000x59
+    fires:
+      10: []
+      15: [QuestionsFail critical, PartnerFailing critical]
+      22: [QuestionsFail critical, PartnerFailing critical, LanesNotChecked critical]
+      50: [QuestionsFail warning]
+  the reader of one port fails, which spends no error budget:
+    series:
+      portcullis_verdicts_total{port="2504",state="go"}: 0+10000x90
+      portcullis_verdicts_total{port="0712",state="ask-again"}: 0+2x90
+      portcullis_partial_answers_total{port="0712",state="ask-again",missing="input"}: 0+2x90
+      portcullis_partial_answers_total{port="2504",state="go",missing="deferred"}: 0+500x90
+    fires: {4: [], 30: [LanesNotChecked critical]}
+  one inspection at a quiet port is not checked:
+    series:
+      portcullis_verdicts_total{port="0712",state="ask-again"}: 1x9 2x30
+      portcullis_partner_failures_total{port="0712",partner="ncic",status="timeout"}: 1x9 2x30
+    fires: {13: [], 20: []}
+  decisions fail:
+    series:
+      portcullis_calls_total{call="decide",outcome="ok"}: 0+100x60
+      portcullis_calls_total{call="decide",outcome="outcome-unknown"}: 0+1x10 30+20x9 210x30
+    fires: {10: [], 18: [DecisionsFail critical], 30: []}
+  passwords are wrong, and later sign-ins fail:
+    series:
+      portcullis_sign_ins_total{port="2504",outcome="ok"}: 0+2x60
+      portcullis_sign_ins_total{port="other",outcome="refused"}: 0+100x60
+      portcullis_sign_ins_total{port="2504",outcome="failed"}: 0x19 2+2x30
+    fires: {18: [], 32: [SignInsFail critical]}
+  one portal fails, and later the other disappears:
+    series: {'up{job="portal-portcullis"}': 1x4 0x60, 'up{job="portal-portcullis",instance="b"}': 1x19 stale}
+    fires: {15: [], 25: [PortalDown critical]}
+  a portal reaches no node:
+    series:
+      portcullis_portal_lane_checks_total{job="portal-portcullis",outcome="rejected"}: 0+5x30
+      portcullis_portal_lane_checks_total{job="portal-portcullis",outcome="unanswered"}: 0x9 10+10x20
+    fires: {8: [], 14: [PortalUnanswered critical]}
+  one node misses the portal, then all do, and the refresh stops:
+    series:
+      portcullis_parts_running{kind="portal"}: 2x4 0x9 1x40
+      portcullis_parts_running{kind="portal",instance="b"}: 2x9 0x4 1x40
+      portcullis_parts_running{kind="refresh"}: 1x19 0x30
+    fires: {9: [], 13: [PartMissing critical], 30: [], 40: [PartMissing warning]}
+  the self-test fails briefly, again and again:
+    series: {'portcullis_self_test_failures_total{cause="missed"}': 1x9 2x19 3x30}
+    fires: {20: [], 40: [SelfTestRepeats warning]}
+  notices are lost, and later denials:
+    series: {portcullis_notices_lost_total: 0x4 3x60, portcullis_denials_lost_total: 0x29 1x30}
+    fires: {3: [], 6: [NoticesLost warning], 25: [], 31: [DenialsLost warning]}
+  purges fail, and the record index stays behind:
+    series: {portcullis_retention_failures_total: 0+6x90, 'portcullis_record_index_behind{group="records-0"}': 0x9 1x80}
+    fires: {55: [], 65: [RetentionFails warning], 75: [RetentionFails warning, RecordIndexBehind warning]}
+  a list cannot be refreshed:
+    series:
+      up: 1x130
+      up{instance="b"}: 1x130
+      portcullis_sources{state="failed"}: 1x130
+    fires: {90: [], 125: [SourceRefreshFails warning]}
+  a face service stops answering, and then another gateway takes over:
+    series:
+      portcullis_gateway_unanswered_queries{interface="x"}: 0+1x40
+      portcullis_gateway_lease_held{interface="x"}: 1x19 0x20
+    fires: {8: [], 12: [InterfaceUnanswered warning], 25: []}

@@ -5,12 +5,15 @@ groups:
   - name: portcullis-objectives
     rules:
       # A question is one of a lane or a desk. One that is refused for the caller's own sake was answered.
+      # NOT CHECKED is a failure, unless it is due to the input or to a caller who may not ask partners.
       - record: job:portcullis_questions:rate5m
         expr: sum by (job) (rate(portcullis_calls_total{call=~"inspect|screen"}[5m]))
       - record: job:portcullis_questions_failed:rate5m
         expr: |
-          sum by (job) (rate(portcullis_calls_total{call=~"inspect|screen",
-            outcome=~"unavailable|audit-unavailable|audit-split|island-closed|outcome-unknown|deadline|busy|internal"}[5m]))
+          sum by (job) (
+            rate(portcullis_calls_total{call=~"inspect|screen",
+              outcome=~"unavailable|audit-unavailable|audit-split|island-closed|outcome-unknown|deadline|busy|internal"}[5m])
+            or rate(portcullis_partial_answers_total{state="ask-again", missing=~"lookouts|documents|history|partners"}[5m]))
           or 0 * job:portcullis_questions:rate5m
       - record: job:portcullis_questions_slow:rate5m
         expr: |
@@ -26,7 +29,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of queries in the last hour failed; the objective is at most 0.01 %."
+          summary: "{{ $value | humanizePercentage }} of queries in the last hour failed or were NOT CHECKED; the objective is at most 0.01 %."
           runbook: docs/operate/runbooks.md#portcullisquestionsfail
       - alert: PortcullisQuestionsFail
         expr: |
@@ -35,7 +38,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of queries in the last six hours failed; the objective is at most 0.01 %."
+          summary: "{{ $value | humanizePercentage }} of queries in the last six hours failed or were NOT CHECKED; the objective is at most 0.01 %."
           runbook: docs/operate/runbooks.md#portcullisquestionsfail
       - alert: PortcullisQuestionsSlow
         expr: |
@@ -62,6 +65,49 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a replica or mirror that may be more than a minute stale."
           runbook: docs/operate/runbooks.md#portculliscopyold
+
+  # Each of these needs several events, so that one bad inspection at a quiet port wakes nobody.
+  - name: portcullis-lanes
+    rules:
+      - alert: PortcullisLanesNotChecked
+        expr: |
+          sum by (job, port) (rate(portcullis_verdicts_total{state="ask-again"}[15m]))
+            / sum by (job, port) (rate(portcullis_verdicts_total{state!="wait"}[15m])) > 0.25
+          and sum by (job, port) (increase(portcullis_verdicts_total{state="ask-again"}[15m])) >= 5
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the verdicts at port {{ $labels.port }} are NOT CHECKED."
+          runbook: docs/operate/runbooks.md#portcullislanesnotchecked
+      # An offline port asks no partner, and raises PortcullisIsland.
+      - alert: PortcullisPartnerFailing
+        expr: |
+          sum by (job, partner) (increase(portcullis_partner_failures_total{status!="offline"}[5m])) >= 3
+          > on (job) group_left () 0.1 * sum by (job) (increase(portcullis_verdicts_total{state!="wait"}[5m]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Partner {{ $labels.partner }} fails to check more than a tenth of the inspections, so they get no GO."
+          runbook: docs/operate/runbooks.md#portcullispartnerfailing
+      - alert: PortcullisDecisionsFail
+        expr: |
+          sum by (job) (increase(portcullis_calls_total{call=~"decide|dispose",
+            outcome=~"unavailable|audit-unavailable|audit-split|island-closed|outcome-unknown|deadline|busy|internal"}[5m])) >= 3
+          > 0.05 * sum by (job) (increase(portcullis_calls_total{call=~"decide|dispose"}[5m]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 5 % of officers' decisions are not recorded."
+          runbook: docs/operate/runbooks.md#portcullisdecisionsfail
+      - alert: PortcullisSignInsFail
+        expr: |
+          sum by (job) (increase(portcullis_sign_ins_total{outcome="failed"}[10m])) >= 3
+          > 0.25 * sum by (job) (increase(portcullis_sign_ins_total{outcome!="refused"}[10m]))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than a quarter of sign-ins fail through a fault of the cluster."
+          runbook: docs/operate/runbooks.md#portcullissigninsfail
 
   - name: portcullis-cluster
     rules:
@@ -102,6 +148,20 @@ groups:
         annotations:
           summary: "Members that have been declared dead: {{ $value }}."
           runbook: docs/operate/runbooks.md#portcullisnodedead
+      - alert: PortcullisPartMissing
+        expr: max by (job, kind) (portcullis_parts_running{kind="portal"}) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No portal runs beside the core nodes."
+          runbook: docs/operate/runbooks.md#portcullispartmissing
+      - alert: PortcullisPartMissing
+        expr: max by (job, kind) (portcullis_parts_running{kind!="portal"}) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "No {{ $labels.kind }} runs beside the core nodes."
+          runbook: docs/operate/runbooks.md#portcullispartmissing
       - alert: PortcullisNoNodeAnswers
         expr: max by (job) (up{job=~"portcullis.*"}) == 0 or absent(up{job=~"portcullis.*"})
         for: 1m
@@ -150,6 +210,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has failed its self-test, and gives no GO."
           runbook: docs/operate/runbooks.md#portcullisselftestfailed
+      # A failure that is repaired between two scrapes does not raise the alert above.
+      - alert: PortcullisSelfTestRepeats
+        expr: sum by (job, instance) (increase(portcullis_self_test_failures_total[6h])) >= 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps failing its self-test."
+          runbook: docs/operate/runbooks.md#portcullisselftestrepeats
       - alert: PortcullisSelfTestOverdue
         expr: changes(portcullis_self_test_verified_timestamp_seconds[1h]) == 0
         for: 3d
@@ -177,6 +244,26 @@ groups:
         annotations:
           summary: "The index of {{ $labels.group }} on {{ $labels.instance }} is {{ $value }} entries behind."
           runbook: docs/operate/runbooks.md#portcullisindexbehind
+      - alert: PortcullisRecordIndexBehind
+        expr: portcullis_record_index_behind == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Searches by name and phrase in {{ $labels.group }} have been incomplete or slow on {{ $labels.instance }} for an hour."
+          runbook: docs/operate/runbooks.md#portcullisrecordindexbehind
+      - alert: PortcullisNoticesLost
+        expr: increase(portcullis_notices_lost_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has lost notices for the owners of lookouts."
+          runbook: docs/operate/runbooks.md#portcullisnoticeslost
+      - alert: PortcullisRetentionFails
+        expr: sum by (job) (increase(portcullis_retention_failures_total[15m])) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Purges or key destructions have been failing for an hour."
+          runbook: docs/operate/runbooks.md#portcullisretentionfails
       - alert: PortcullisLanesRefused
         expr: rate(portcullis_admission_refused_total{priority="primary", why="place"}[2m]) > 0
         for: 2m
@@ -281,6 +368,13 @@ groups:
         annotations:
           summary: "A list or feed is older than its maximum age."
           runbook: docs/operate/runbooks.md#portcullissourcestale
+      - alert: PortcullisSourceRefreshFails
+        expr: max by (job) (portcullis_sources{state="failed"}) > 0
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "The refresh of a list keeps failing."
+          runbook: docs/operate/runbooks.md#portcullissourcerefreshfails
       - alert: PortcullisRevocationListStale
         expr: max by (job) (portcullis_trust_states{revocation="stale"}) > 0
         labels: {severity: warning}
@@ -410,6 +504,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejected an unsigned privilege grant."
           runbook: docs/operate/runbooks.md#portcullisunsignedgrant
+      - alert: PortcullisDenialsLost
+        expr: increase(portcullis_denials_lost_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Denied requests on {{ $labels.instance }} did not count against their accounts."
+          runbook: docs/operate/runbooks.md#portcullisdenialslost
       - alert: PortcullisPolicyFault
         expr: increase(portcullis_policy_errors_total[15m]) > 0 or increase(portcullis_second_looks_differ_total[15m]) > 0
         labels: {severity: warning}
@@ -425,6 +525,28 @@ groups:
         annotations:
           summary: "A user or agency reached the daily record quota ({{ $labels.way }})."
           runbook: docs/operate/runbooks.md#portcullisbudgetspent
+
+  # Portals are a job whose name begins with `portal-portcullis`.
+  - name: portcullis-portal
+    rules:
+      - alert: PortcullisPortalDown
+        expr: |
+          max by (job) (max_over_time(up{job=~"portal-portcullis.*"}[1d]))
+          unless max by (job) (up{job=~"portal-portcullis.*"}) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No portal of {{ $labels.job }} can be scraped."
+          runbook: docs/operate/runbooks.md#portcullisportaldown
+      - alert: PortcullisPortalUnanswered
+        expr: |
+          sum by (job, instance) (increase(portcullis_portal_lane_checks_total{outcome="unanswered"}[5m])) >= 3
+          > 0.05 * sum by (job, instance) (increase(portcullis_portal_lane_checks_total[5m]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The lanes of portal {{ $labels.instance }} get no answer from the cluster."
+          runbook: docs/operate/runbooks.md#portcullisportalunanswered
 
   # Gateways are a job whose name begins with `gateway-portcullis`.
   - name: portcullis-gateway
@@ -445,6 +567,13 @@ groups:
         annotations:
           summary: "Interface {{ $labels.interface }} keeps failing."
           runbook: docs/operate/runbooks.md#portcullisinterfacefailing
+      - alert: PortcullisInterfaceUnanswered
+        expr: max by (job, interface) (portcullis_gateway_unanswered_queries and portcullis_gateway_lease_held == 1) >= 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The partner of interface {{ $labels.interface }} has failed its last {{ $value }} queries."
+          runbook: docs/operate/runbooks.md#portcullisinterfaceunanswered
       - alert: PortcullisInterfaceLagging
         expr: max by (job, interface) (portcullis_gateway_lag_seconds) > 900
         for: 5m

@@ -14,7 +14,7 @@ from .packaging import FIRST_START, FOUNDING, NAMESPACE, PLAN, PORTAL, RESTORE, 
 RELEASED = "fec49ebf"
 WORKLOADS = ("StatefulSet", "CronJob", "Deployment", "Job")
 PORT = {"port": "2404", "addresses": ["198.51.100.10"]}
-NODES = [{"id": 1}, {"id": 2}, {"id": 3}, {"id": 4, **PORT}, {"id": 5, **PORT}]
+NODES: list[dict[str, Any]] = [{"id": 1}, {"id": 2}, {"id": 3}, {"id": 4, **PORT}, {"id": 5, **PORT}]
 RESOURCES = {"cpu": "1", "memory": "64Mi"}
 EVERYTHING = {
     "init": {"profile": "screening", "agency": "ACME=Acme", "controls": True, "founders": {"roles": []}},

@@ -23,6 +23,7 @@ UNPROVOKED = (
     "portcullis_audit_publish_failures_total",
     "portcullis_budgets_spent_total",
     'portcullis_calls_total{call=~"decide|dispose"',
+    "portcullis_node_condition",
     "portcullis_partial_answers_total",
     "portcullis_partner_failures_total",
     "portcullis_parts_running",

@@ -1,4 +1,4 @@
-# Three nodes and the portal on one machine. docs/operate/install.md#docker-compose fills the volumes with `init` and `join`.
+# Three nodes on one machine. docs/operate/install.md#docker-compose fills the volumes with `init` and `join`.
 name: portcullis
 
 x-portcullis: &portcullis
@@ -18,16 +18,16 @@ x-node: &node
   command: [serve]
   restart: unless-stopped
   stop_grace_period: 60s
+  # The portal keeps uploads there.
+  shm_size: 256m
 
 services:
-  # Also runs the authority and the portal.
+  # Every node also runs a portal, an authority and a list refresh. Only this portal is published.
   node-1:
     <<: *node
     hostname: node-1
     volumes: ["node-1:/var/lib/portcullis", "backups:/var/backups/portcullis"]
     ports: ["127.0.0.1:7003:7003"]
-    # The portal keeps uploads there.
-    shm_size: 256m
   node-2:
     <<: *node
     hostname: node-2

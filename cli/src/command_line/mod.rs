@@ -45,7 +45,7 @@ pub struct Invocation {
 
 #[derive(Debug)]
 pub(crate) enum Action {
-    Released(Box<Command>, AddedFlags),
+    Released(Box<Command>, Box<AddedFlags>),
     Added(addition::Parsed),
 }
 
@@ -168,7 +168,7 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
             doubted_chips: leaf(matches, &["primary", "dispose"]).map(DoubtedChips::of).unwrap_or_default(),
             particulars: leaf(matches, &["screen"]).map(particulars).transpose()?.flatten(),
         };
-        Action::Released(Box::new(cli_from(matches)?.command), flags)
+        Action::Released(Box::new(cli_from(matches)?.command), Box::new(flags))
     };
     Ok(Invocation {
         context: matches.get_one("context").cloned(),

@@ -32,7 +32,7 @@ pub async fn run_invocation(Invocation { context, identity, output, action }: In
     let globals =
         crate::install::site::with_default_context(Globals { context, identity, output: Output::new(output) });
     let result = match action {
-        Action::Released(command, flags) => run_released(globals.clone(), *command, flags).await,
+        Action::Released(command, flags) => run_released(globals.clone(), *command, *flags).await,
         Action::Added(command) => command.run(globals.clone()).await,
     };
     if let (Some(context), Err(error)) = (&globals.context, &result) {

@@ -15,3 +15,8 @@ pub(crate) fn split_address(address: &str) -> Option<(&str, u16)> {
     let (host, port) = address.rsplit_once(':')?;
     Some((host.trim_matches(['[', ']']), port.parse().ok()?)).filter(|(host, _)| !host.is_empty())
 }
+
+/// Whether an authority listens at its announced address. The Kubernetes controller announces the TCP port 0.
+pub(crate) fn accepts_connections(address: &str) -> bool {
+    split_address(address).is_some_and(|(_, port)| port != 0)
+}

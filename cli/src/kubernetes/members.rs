@@ -35,7 +35,8 @@ impl Controller<'_> {
         let joiners = client.joins().await?.nodes;
         let members = BTreeSet::from_iter(client.overview().await?.nodes.iter().map(|it| it.node));
         let (mut progress, mut unknown) = (Progress::Settled, Vec::new());
-        for pod in pods.iter().filter(|pod| Some(pod.node.id) != self.readmitting) {
+        let readmitting = self.readmitting;
+        for pod in pods.iter().filter(|pod| Some(pod.node.id) != readmitting) {
             let (node, joiner) = (&pod.node, joiners.iter().find(|it| it.node == pod.node.id));
             if let Some(joiner) = joiner {
                 progress = progress.max(Progress::Working(format!("adding node {}: {}", node.id, joiner.waits)));

@@ -15,7 +15,7 @@ use crate::install::sections::bound;
 use crate::joining::renew::{Credentials, Renewer};
 use crate::joining::server::Server;
 use crate::joining::settings::Source;
-use crate::joining::split_address;
+use crate::joining::{accepts_connections, split_address};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -146,6 +146,10 @@ pub(crate) async fn renew_own(globals: &Globals, OwnCommand::Renew { from }: Own
     };
     if authority.is_empty() {
         return Err(CliError::Failed("this cluster has no authority: ask whoever issued your certificate".into()));
+    }
+    if !accepts_connections(&authority) {
+        let remedy = "use `key pki rotate` in its pod, as docs/operate/kubernetes.md shows";
+        return Err(CliError::Failed(format!("the Kubernetes controller holds this cluster's CA; {remedy}")));
     }
     show(globals, &Credentials { authority, certificate, key, ca }.renew().await?)
 }

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use crate::context::Globals;
 use crate::discovery;
 use crate::install::site;
-use crate::joining::renew;
+use crate::joining::{accepts_connections, renew};
 use crate::watch::doctor::{Cluster, Diagnosis, Finding, Severity};
 use crate::watch::top::Frame;
 use crate::watch::{REACH_MAX, Seen, round};
@@ -186,7 +186,7 @@ async fn diagnose_authority(globals: &Globals) -> Option<Finding> {
     }
     let client = globals.client_for(Function::ClusterStatus).ok()?;
     let named = timeout(AUTHORITY_WAIT, client.join_authority()).await.ok()?.ok();
-    let v1::JoinAuthority { address, ca_sha256 } = named.filter(|it| !it.address.is_empty())?;
+    let v1::JoinAuthority { address, ca_sha256 } = named.filter(|it| accepts_connections(&it.address))?;
     let what = match timeout(AUTHORITY_WAIT, renew::probe(&address, &ca_sha256)).await {
         Ok(answer) => answer.err()?.to_string(),
         Err(_) => format!("the authority at {address} did not answer in time"),

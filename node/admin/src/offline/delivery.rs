@@ -29,6 +29,7 @@ use raft::outbox::of_the_cluster;
 
 use crate::offline::IslandService;
 use crate::offline::judge::REVOKED;
+use crate::offline::late_decisions::Gaps;
 
 /// The pause between passes over the backlog.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -53,10 +54,12 @@ impl IslandService {
     pub(crate) async fn keep_delivering(self, node: Caller) {
         let work = async {
             let mut cursors = BTreeMap::<GroupId, u64>::new();
+            let mut all_gaps = BTreeMap::<GroupId, Gaps>::new();
             loop {
                 let before = std::mem::take(&mut cursors);
                 for log in self.led_logs() {
-                    match self.deliver_batch(log, &node, before.get(&log.id()).copied()).await {
+                    let gaps = all_gaps.entry(log.id()).or_default();
+                    match self.deliver_batch(log, &node, before.get(&log.id()).copied(), gaps).await {
                         Ok(last) => cursors.extend(last.map(|last| (log.id(), last))),
                         Err(error) => {
                             tracing::warn!(code = error.code(), %error, "offline decisions are not delivered yet");
@@ -72,8 +75,17 @@ impl IslandService {
     }
 
     /// Returns the last leaf that it looked at; None at the end of the backlog.
-    async fn deliver_batch(&self, audit: &Group, node: &Caller, after: Option<u64>) -> Result<Option<u64>, ApiError> {
+    async fn deliver_batch(
+        &self,
+        audit: &Group,
+        node: &Caller,
+        after: Option<u64>,
+        gaps: &mut Gaps,
+    ) -> Result<Option<u64>, ApiError> {
         let batch = audit.read(|state| UNDELIVERED.scan(state.0).after(after).keys(BATCH, |leaf| leaf))?;
+        if batch.is_empty() && after.is_none() {
+            *gaps = Gaps::default();
+        }
         let Some(&last) = batch.last() else { return Ok(None) };
         self.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
         let created = join_all(batch.iter().map(|leaf| self.create_decided(audit, node, *leaf))).await;
@@ -99,7 +111,7 @@ impl IslandService {
         for (leaf, pending) in concluded {
             if let Err(error) = Box::pin(self.apply_earlier_final_decisions(node, &pending)).await {
                 tracing::warn!(leaf, %error, "a referral is not checked for a final decision yet");
-            } else if let Err(error) = Box::pin(self.recheck_later_answers(audit, node, &pending)).await {
+            } else if let Err(error) = Box::pin(self.recheck_later_answers(audit, node, &pending, gaps)).await {
                 tracing::warn!(leaf, %error, "a decision is not checked against later offline answers yet");
             } else {
                 leaves.push((leaf, None));

@@ -20,7 +20,7 @@ const DELIVERY_WAIT: Duration = Duration::from_secs(10);
 /// The longest wait even for a shrinking backlog, since waiting also delays the reports of missed lookouts.
 const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(60);
 /// The maximum attempts at one answer when every group has a quorum but reading its history still fails.
-const GAPS_MAX: u32 = 120;
+pub(super) const GAPS_MAX: u32 = 120;
 /// Replaces [`GAPS_MAX`] once the history check of one answer has been abandoned, until no answer is left to rescreen.
 const GAPS_MAX_AFTER_GIVING_UP: u32 = 3;
 

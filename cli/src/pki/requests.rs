@@ -11,6 +11,7 @@ use model::crypto::certificate::{Bearer, CertificateName};
 use rcgen::{CertificateParams, CertificateSigningRequestParams, KeyPair, PublicKey, PublicKeyData};
 use sha2::{Digest, Sha256};
 
+use super::sharing::Names;
 use super::{Authority, DAY_MS, DAYS_MAX, Issued, Order, failed};
 use crate::install::folder::{CA, CERTIFICATE, REVOKED};
 
@@ -172,7 +173,8 @@ impl Authority {
         };
         let name = name.ok_or_else(|| CliError::Failed("the certificate names no holder of this cluster".into()))?;
         let revoked = match self.ledger.issued.iter().find(|issued| issued.serial == present.serial) {
-            Some(issued) => issued.revoked,
+            // The names are saved before the ledger, so after a crash only they may hold the revocation.
+            Some(issued) => issued.revoked.or(Names::read(&self.dir)?.covering(issued)),
             // A ledger restored from a backup lacks the certificates issued since. Treat such a certificate as revoked
             // if any certificate with the same name was.
             None => self.ledger.of(&name).find_map(|issued| issued.revoked),

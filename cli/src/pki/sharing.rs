@@ -163,6 +163,7 @@ mod tests {
     use tempfile::TempDir;
 
     use super::super::Order;
+    use super::super::requests::certificates_in;
     use super::*;
 
     const NOW: UnixMillis = UnixMillis(1_800_000_000_000);
@@ -238,6 +239,16 @@ mod tests {
         settle(&mut all);
         assert_eq!([&unaware, &intended, &later].map(|it| list(&all[1]).1.contains(it)), [true, false, false]);
         assert!(secret(&all[1]) == secret(&all[2]) && secret(&all[1]) != before);
+    }
+
+    #[test]
+    fn a_revocation_that_a_crash_kept_out_of_the_ledger_still_stops_a_renewal() {
+        let ([mut authority, _, _], dirs) = copies();
+        let bearer = Bearer::Node(NodeId(2));
+        let present = certificates_in(&authority.pair(&bearer).certificate).expect("reads").remove(0);
+        assert!(authority.holder_of(&present).is_ok());
+        Names::update(dirs[0].path(), |names| names.revoke(&authority.name(&bearer).to_string(), NOW)).expect("saves");
+        assert!(authority.holder_of(&present).is_err());
     }
 
     #[test]

@@ -6,8 +6,11 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use cli_base::error::CliError;
+use cli_base::system::SystemClock;
+use model::base::time::Clock;
 use serde_json::{Map, Value, json};
 use ureq::Agent;
+use ureq::http::header::DATE;
 use ureq::http::{Method, StatusCode};
 
 use super::files::Files;
@@ -16,6 +19,8 @@ use crate::pki::requests::text_of;
 
 const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 const TIMEOUT: Duration = Duration::from_secs(15);
+/// Certificates are backdated by twice this.
+const CLOCK_OFFSET_MAX_MS: u64 = 30 * 60_000;
 const ANSWER_BYTES_MAX: u64 = 32 << 20;
 
 #[derive(Clone)]
@@ -155,6 +160,25 @@ impl Api {
             "deleteOptions": {"preconditions": {"uid": uid}}});
         let path = format!("/api/v1/namespaces/{namespace}/pods/{pod}/eviction");
         Ok(self.call(Method::POST, path, eviction, Some(StatusCode::TOO_MANY_REQUESTS)).await?.is_some())
+    }
+
+    /// Fails if this machine's clock is far from the API server's. A certificate dated by it would lock its holder out.
+    pub(super) async fn check_clock(&self) -> Result<(), CliError> {
+        let (agent, url) = (self.agent.clone(), format!("{}/version", self.server));
+        // Every answer has a date, even a refusal.
+        let date = move || {
+            let response = agent.get(url).call().ok()?;
+            Some(jiff::fmt::rfc2822::parse(response.headers().get(DATE)?.to_str().ok()?).ok()?.timestamp())
+        };
+        let date = tokio::task::spawn_blocking(date).await.ok().flatten();
+        let date = date.ok_or_else(|| CliError::io("Kubernetes", std::io::Error::other("no answer with the time")))?;
+        match SystemClock.now().0.abs_diff(date.as_millisecond().unsigned_abs()) {
+            ..=CLOCK_OFFSET_MAX_MS => Ok(()),
+            offset => Err(CliError::Failed(format!(
+                "the controller's clock is {} min off the API server's, so no certificate is issued; fix the clocks",
+                offset / 60_000
+            ))),
+        }
     }
 
     async fn list(&self, path: String) -> Result<Vec<Value>, CliError> {

@@ -1,5 +1,6 @@
 //! The certificates in the secrets of nodes and services, and the CA that issues them.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,6 +34,7 @@ pub(super) struct Holder {
 }
 
 /// A certificate and its key, in PEM.
+#[derive(Clone)]
 pub(super) struct Identity {
     pub(super) certificate: String,
     pub(super) key: String,
@@ -63,19 +65,22 @@ pub(super) struct Ca<'a> {
     dir: PathBuf,
     /// The secret's content when it was last read or saved.
     synced: Files,
+    /// By holder: the certificate that was last replaced, and its replacement. If storing that fails, it is offered
+    /// again, so that the ledger does not grow with every attempt.
+    offered: BTreeMap<String, (String, Identity)>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
 enum Renewal {
     NotDue,
     Due,
-    /// So little time is left that the renewal does not wait for the cluster.
+    /// It is about to expire or not valid, so the renewal does not wait for the cluster.
     Urgent,
 }
 
 fn renewal(present: &Details, hosts: &[String], now: UnixMillis) -> Renewal {
     let (age, third) = (now.since(present.not_before), present.not_after.since(present.not_before) / 3);
-    if age >= 2 * third {
+    if age >= 2 * third || now < present.not_before {
         Renewal::Urgent
     } else if age >= third || hosts.iter().any(|host| !present.hosts.contains(host)) {
         Renewal::Due
@@ -88,7 +93,13 @@ impl<'a> Issuer<'a> {
     pub(super) fn new(api: &'a Api, settings: &'a Settings, work: &Path) -> Self {
         match &settings.certificates {
             Some(dir) => Self::Outside(dir),
-            None => Self::Own(Ca { api, settings, dir: work.join(AUTHORITY), synced: Files::new() }),
+            None => Self::Own(Ca {
+                api,
+                settings,
+                dir: work.join(AUTHORITY),
+                synced: Files::new(),
+                offered: BTreeMap::new(),
+            }),
         }
     }
 
@@ -100,8 +111,8 @@ impl<'a> Issuer<'a> {
         }
     }
 
-    /// Updates the config map `trust` in each namespace, and returns its content.
-    pub(super) async fn publish_trust(&self, api: &Api, settings: &Settings) -> Result<Files, CliError> {
+    /// Updates the config map `trust` in each namespace.
+    pub(super) async fn publish_trust(&self, api: &Api, settings: &Settings) -> Result<(), CliError> {
         let mut trust = api.get(config_map(&settings.namespace, TRUST)).await?;
         let dir = match self {
             Self::Own(ca) => ca.dir.as_path(),
@@ -126,7 +137,7 @@ impl<'a> Issuer<'a> {
         for namespace in portal.chain(settings.gateway.iter().map(|gateway| &gateway.namespace)) {
             api.put(config_map(namespace, TRUST), trust.files.clone()).await?;
         }
-        Ok(trust.files)
+        Ok(())
     }
 
     /// Whether the CA is the cluster's own, and a third of this certificate's validity has passed.
@@ -148,10 +159,14 @@ impl<'a> Issuer<'a> {
                 return Ok((!present.contains(identity.certificate.trim())).then_some(identity));
             }
         };
-        match Details::all_in(present).first() {
-            None => ca.issue(holder.bearer.clone(), holder.hosts.clone(), &new_key()?).await.map(Some),
-            Some(present) => ca.renew_if_due(holder, present).await,
-        }
+        let earlier = ca.offered.remove(&holder.stem).filter(|(replaced, _)| replaced == present);
+        let identity = match (earlier, Details::all_in(present).first()) {
+            (Some((_, identity)), _) => Some(identity),
+            (None, None) => Some(ca.issue(holder.bearer.clone(), holder.hosts.clone(), &new_key()?).await?),
+            (None, Some(details)) => ca.renew_if_due(holder, details).await?,
+        };
+        ca.offered.extend(identity.clone().map(|it| (holder.stem.clone(), (present.to_string(), it))));
+        Ok(identity)
     }
 }
 
@@ -180,6 +195,7 @@ impl Ca<'_> {
         hosts: Vec<String>,
         key: &KeyPair,
     ) -> Result<Identity, CliError> {
+        self.api.check_clock().await?;
         let order = Order { bearer, hosts, days: RENEWED_DAYS };
         let certificate = Authority::open(&self.dir)?.issue_for(&order, key, SystemClock.now(), &entropy()?)?;
         let issued = read_folder(&self.dir)?;
@@ -197,6 +213,7 @@ impl Ca<'_> {
         if renewal == Renewal::NotDue {
             return Ok(None);
         }
+        self.api.check_clock().await?;
         let request = v1::AllowRenewalRequest { name: name.to_string(), serial: present.serial.clone() };
         match self.client()?.allow_renewal(request).await {
             // Nodes whose certificates have expired cannot be asked.
@@ -247,8 +264,8 @@ mod tests {
         let (names, hosts, serial) = (Vec::new(), vec!["a".to_string(), "b".to_string()], String::new());
         let present = Details { names, hosts, serial, not_before, not_after, key_sha256: [0; 32], sha256: [0; 32] };
         let at = |now: u64, host: &str| renewal(&present, &[host.to_string()], UnixMillis(now));
-        assert_eq!([at(0, "a"), at(129, "a")], [Renewal::NotDue, Renewal::NotDue]);
+        assert_eq!([at(100, "a"), at(129, "a")], [Renewal::NotDue, Renewal::NotDue]);
         assert_eq!([at(130, "a"), at(101, "c")], [Renewal::Due, Renewal::Due]);
-        assert_eq!([at(160, "a"), at(500, "a")], [Renewal::Urgent, Renewal::Urgent]);
+        assert_eq!([at(160, "a"), at(500, "a"), at(99, "a")], [Renewal::Urgent, Renewal::Urgent, Renewal::Urgent]);
     }
 }

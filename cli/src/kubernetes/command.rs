@@ -61,18 +61,22 @@ pub(crate) async fn run(_: &Globals, Command::Controller(args): Command) -> Resu
     };
     let probes =
         Router::new().route("/livez", get(|| std::future::ready(StatusCode::OK))).route("/readyz", get(readiness));
+    let readmitting = api.get(config_map(&settings.namespace, STATUS)).await?.text(READMITTING).parse().ok();
+    let mut controller = Controller::new(&api, &settings, &args.work_dir, readmitting);
+    let digest = to_hex(&Sha256::digest(text_of(&args.settings)?));
     tokio::select! {
-        () = signals.any() => Ok(()),
-        served = axum::serve(listener, probes).into_future() => served.map_err(|error| CliError::io(&args.http, error)),
-        ended = Box::pin(keep(&api, &settings, &args, &is_ready)) => ended,
+        () = signals.any() => {}
+        served = axum::serve(listener, probes).into_future() => served.map_err(|error| CliError::io(&args.http, error))?,
+        () = Box::pin(keep(&mut controller, &digest, &is_ready)) => {}
     }
+    // An operator may just have changed the CA's folder.
+    controller.issuer.sync().await.map(drop)
 }
 
-/// Runs rounds. It ends only if it cannot begin.
-async fn keep(api: &Api, settings: &Settings, args: &Args, is_ready: &AtomicBool) -> Result<(), CliError> {
-    let (status, digest) = (config_map(&settings.namespace, STATUS), to_hex(&Sha256::digest(text_of(&args.settings)?)));
-    let readmitting = api.get(status.clone()).await?.text(READMITTING).parse().ok();
-    let mut controller = Controller::new(api, settings, &args.work_dir, readmitting);
+/// Runs rounds, and never returns. `digest` is that of the settings file.
+async fn keep(controller: &mut Controller<'_>, digest: &str, is_ready: &AtomicBool) {
+    let (api, settings) = (controller.api, controller.settings);
+    let status = config_map(&settings.namespace, STATUS);
     let (mut progress, mut logged) = (Progress::Working("starting".into()), None);
     loop {
         if logged.as_ref() != Some(&progress) {
@@ -81,7 +85,7 @@ async fn keep(api: &Api, settings: &Settings, args: &Args, is_ready: &AtomicBool
         let content = files([
             ("state", progress.state()),
             ("message", progress.message()),
-            ("settings", &digest),
+            ("settings", digest),
             ("revision", &settings.revision.to_string()),
             (READMITTING, &controller.readmitting.map(|node| node.to_string()).unwrap_or_default()),
         ]);

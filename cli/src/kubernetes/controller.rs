@@ -14,7 +14,7 @@ use model::crypto::certificate::Bearer;
 use ureq::http::Uri;
 
 use super::api::{Api, Name, config_map, secret};
-use super::certificates::{AUTHORITY, Holder, Issuer, entropy};
+use super::certificates::{AUTHORITY, Holder, Issuer, TRUST, entropy};
 use super::files::{Files, files, write_folder};
 use super::founding::{STATE, account_in};
 use super::pods::{Observer, Pod};
@@ -39,6 +39,7 @@ pub(super) struct Controller<'a> {
     pub(super) refused_ids: BTreeSet<u64>,
     /// The node that is being readmitted. Meanwhile it is not a member, so this must survive a restart.
     pub(super) readmitting: Option<u64>,
+    /// When each node's last readmission began or ended.
     pub(super) readmitted: BTreeMap<u64, Instant>,
     /// The node whose pod was restarted last, until the restarts end.
     pub(super) restarted: Option<u64>,
@@ -77,12 +78,18 @@ impl<'a> Controller<'a> {
                 let founding = Progress::of(Box::pin(self.found(flags, state, &pods)).await);
                 let crash = pods.iter().find_map(|pod| pod.crash.as_ref());
                 let crash = crash.map(|it| Progress::NeedsOperator(format!("node 1 does not start: {}", it.last_line)));
-                return Ok(founding.max(crash.unwrap_or(Progress::Settled)));
+                // An upgrade may have corrected the image or the sizes of pods that could not start.
+                let restarts = Progress::of(self.restart(None, &pods).await);
+                return Ok(founding.max(restarts).max(crash.unwrap_or(Progress::Settled)));
             }
             (None, None) => Progress::of(self.allow_rejoining().await),
         };
         let client = self.client.clone();
         let progress = progress.max(Progress::of(self.heal(client.as_ref(), &pods).await));
+        // A pod that serves is not restarted while the account cannot ask whether the groups can take that.
+        if account.is_some() && client.is_none() && !pods.iter().any(Pod::is_down_and_outdated) {
+            return Ok(progress);
+        }
         Ok(progress.max(Progress::of(self.restart(client.as_ref(), &pods).await)))
     }
 
@@ -99,9 +106,9 @@ impl<'a> Controller<'a> {
     async fn manage(&mut self, account: &Account, pods: &[Pod]) -> Result<Progress, CliError> {
         let settings = self.settings;
         self.require_ca().await?;
-        let trust = self.issuer.publish_trust(self.api, settings).await?;
         let done = |outcome: Result<(), CliError>| Progress::of(outcome.map(|()| Progress::Settled));
-        let mut progress = Progress::Settled;
+        let mut progress = done(self.issuer.publish_trust(self.api, settings).await);
+        let trust = self.api.get(config_map(&settings.namespace, TRUST)).await?.files;
         for node in &settings.nodes {
             if self.api.get(secret(&settings.namespace, &node.name())).await?.exists() {
                 progress = progress.max(done(self.keep_node(node).await));

@@ -2,6 +2,7 @@
 //! holds the unfinished installation; afterwards it holds only the controller's account.
 
 use std::path::Path;
+use std::time::Duration;
 
 use cli_base::error::CliError;
 use cli_base::files::replace_secret;
@@ -36,6 +37,7 @@ const UNFINISHED: &str = "unfinished.json";
 const ROOT_KEY: (&str, &str) = ("root-key", "cluster.key");
 /// The folder of `init`, within that of the unfinished installation.
 const INSTALLATION: &str = "installation";
+const RETRY: Duration = Duration::from_secs(2);
 const DIGEST: &str = "founding.digest";
 /// Where a node's pod mounts its secret.
 const NODE_SECRET: &str = "/secrets/node";
@@ -152,7 +154,13 @@ impl Controller<'_> {
                     Err(error) => Stage::Founding(Some(error.to_string())),
                 };
                 unfinished.files = handed_out(read_folder(&dir)?, &unfinished.files);
-                self.api.save(&mut state, files([(UNFINISHED, &json(&unfinished)?)])).await?;
+                // Only this process knows the outcome.
+                let (name, outcome) =
+                    (secret(&self.settings.namespace, STATE), files([(UNFINISHED, &json(&unfinished)?)]));
+                while let Err(error) = self.api.put(name.clone(), outcome.clone()).await {
+                    note(format!("warning: the first accounts are not recorded yet: {error}"));
+                    tokio::time::sleep(RETRY).await;
+                }
                 Ok(Progress::Working("creating the first accounts".into()))
             }
             Stage::Founding(cause) => {
@@ -183,6 +191,7 @@ impl Controller<'_> {
                 )));
             }
         }
+        self.api.check_clock().await?;
         write_folder(dir, &Files::new())?;
         let root_key = self.api.get(secret(namespace, ROOT_KEY.0)).await?;
         match root_key.files.get(ROOT_KEY.1) {

@@ -23,6 +23,8 @@ use crate::pki::requests::{digest_of, new_key};
 const CHECK_EVERY: Duration = Duration::from_secs(3_600);
 /// A node that is damaged again within this time probably has a failing disk.
 const READMIT_EVERY: Duration = Duration::from_secs(3_600);
+/// The kubelet restarts a failing container every five minutes at the latest.
+const RESTART_WITHIN: Duration = Duration::from_secs(600);
 const TOKEN_SECONDS: u32 = 60;
 
 impl Controller<'_> {
@@ -140,9 +142,15 @@ impl Controller<'_> {
         if let Some((client, node)) = client.zip(self.readmitting) {
             let waiting_for = client.readmit_node(v1::ReadmitNodeRequest { node }).await?.waiting_for;
             if !waiting_for.is_empty() {
-                return Ok(Progress::Working(format!("readmitting node {node}: waiting for {waiting_for}")));
+                let text = format!("readmitting node {node}: waiting for {waiting_for}");
+                let is_down = pods.iter().any(|pod| pod.node.id == node && !pod.is_running);
+                let is_late = self.readmitted.entry(node).or_insert_with(Instant::now).elapsed() > RESTART_WITHIN;
+                return Ok(match is_down && is_late {
+                    true => Progress::NeedsOperator(format!("{text}; see `kubectl describe pod node-{node}-0`")),
+                    false => Progress::Working(text),
+                });
             }
-            note(format!("readmitted node {node}; delete any folder damaged-TIME on its data volume"));
+            note(format!("readmitted node {node}; any damaged data stays on its volume, in the folder damaged-TIME"));
             self.readmitting = None;
             self.readmitted.insert(node, Instant::now());
             return Ok(Progress::Working(format!("readmitted node {node}")));
@@ -158,6 +166,7 @@ impl Controller<'_> {
                 None => {
                     // The readmission begins in the next round, after the status has stored it.
                     self.readmitting = Some(pod.node.id);
+                    self.readmitted.insert(pod.node.id, Instant::now());
                     return Ok(Progress::Working(format!("readmitting node {}", pod.node.id)));
                 }
             }
@@ -177,8 +186,8 @@ impl Controller<'_> {
                                \"Restore\" in docs/operate/kubernetes.md";
         let id = node.id;
         let advice = match client {
-            _ if !pods.iter().any(|pod| pod.node.is_core() && pod.is_ready) => format!("No node is ready. {RESTORE}"),
             _ if crash.code != DAMAGED => format!("See `kubectl logs --previous {}`", node.pod()),
+            _ if !pods.iter().any(|pod| pod.node.is_core() && pod.is_ready) => format!("No node is ready. {RESTORE}"),
             None => format!("Run `portcullis cluster readmit {id}`, or set controller.account to have it done"),
             Some(_) if self.readmitted.get(&id).is_some_and(|at| at.elapsed() < READMIT_EVERY) => {
                 format!(

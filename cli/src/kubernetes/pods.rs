@@ -60,6 +60,11 @@ fn named<'a>(objects: &'a [Value], name: &str) -> &'a Value {
 }
 
 impl Pod {
+    /// Whether replacing it costs nothing, and may repair it.
+    pub(super) fn is_down_and_outdated(&self) -> bool {
+        self.is_outdated && !self.is_running
+    }
+
     fn of(node: &Node, pod: &Value, set: &Value) -> Self {
         let (metadata, container) = (&pod["metadata"], &pod["status"]["containerStatuses"][0]);
         if pod.is_null() || !metadata["deletionTimestamp"].is_null() {
@@ -106,11 +111,14 @@ pub(super) enum Restart {
 /// The next pod to restart: core nodes first, and one that is not ready before those that serve. `last` is the node that
 /// was restarted before.
 pub(super) fn next_restart(pods: &[Pod], last: Option<u64>) -> Restart {
+    if let Some(at) = pods.iter().position(Pod::is_down_and_outdated) {
+        return Restart::Now(at);
+    }
     let mut outdated = Vec::from_iter(pods.iter().enumerate().filter(|(_, pod)| pod.is_outdated));
     outdated.sort_by_key(|(_, pod)| (!pod.node.is_core(), pod.is_ready));
     let obstacle = |(at, pod): &(usize, &Pod)| {
         // A port that runs without being ready is offline. It could not start again until its link returns.
-        let is_offline = !pod.node.is_core() && pod.is_running && !pod.is_ready;
+        let is_offline = !pod.node.is_core() && !pod.is_ready;
         let matters =
             |other: &Pod| other.node.is_core() || other.node.port == pod.node.port || Some(other.node.id) == last;
         let is_obstacle = |(other_at, other): &(usize, &Pod)| other_at != at && matters(other) && !other.is_steady;
@@ -154,7 +162,8 @@ mod tests {
             ("core:os core:os core:os", None, Restart::Now(0)),
             ("core:r core:os core:os", Some(0), Restart::After(0)),
             ("core:os core:os core:o", None, Restart::Now(2)),
-            ("core:os core:o core:o", None, Restart::After(2)),
+            ("core:os core:o core:o", None, Restart::Now(1)),
+            ("core:os core:or core:or", None, Restart::After(2)),
             ("A:os core:os core:s", None, Restart::Now(1)),
             ("core:os core:s A:r", None, Restart::Now(0)),
             ("core:s A:or B:os", None, Restart::Now(2)),

@@ -9,6 +9,7 @@ import unittest
 import uuid
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from unittest import mock
 
 from portcullis import (
     Advice,
@@ -26,6 +27,7 @@ from portcullis import (
     Unavailable,
     new_request_id,
 )
+from portcullis.transport import Endpoint
 
 DROP = None
 DONE = (200, {"id": "1", "version": "1"})
@@ -156,6 +158,20 @@ class Calls(unittest.TestCase):
             client = self.client(seed, discover=True)
             self.assertTrue([client.screen(name="Ann Lee") for _ in range(4)][-1].is_clear)
             self.assertEqual(self.sent("to")[:4], [seed, seed, seed, other])
+
+    def test_learned_nodes_that_went_down_are_not_tried_in_turn(self) -> None:
+        members = [self.down() for _ in range(3)]
+        seed = self.server((200, GO), problem(503, "unavailable"), (200, GO), members=members)
+        client = self.client(seed, discover=True)
+        client.screen(name="Ann Lee")
+        with (
+            mock.patch.object(Endpoint, "is_reachable", return_value=True),
+            mock.patch.object(Endpoint, "post", autospec=True, side_effect=Endpoint.post) as post,
+        ):
+            self.assertTrue(client.screen(name="Ann Lee").is_clear)
+        first, failed, last = (call.args[0].address for call in post.call_args_list)
+        self.assertEqual((first, failed in members, last), (seed, True, seed))
+        self.assertNotIn(failed, [node.address for node in client._nodes.usable()])
 
     def test_no_node_is_learned_without_discovery_or_beyond_the_limit(self) -> None:
         other = self.server((200, GO))

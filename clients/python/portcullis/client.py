@@ -294,7 +294,7 @@ class Client:
                 break
             # A rate limit is not evaded at another node.
             if error.code != "slow-down":
-                self._current = at = nodes.after(at, end)
+                self._current = at = nodes.after(at, end, is_down=not (result.answered or result.maybe_done))
             if maybe_done and effect is Effect.UNSAFE:
                 break
             if telling is None or result.answered or not telling.answered:

@@ -40,8 +40,14 @@ class Nodes:
         learned = self._learned
         return self._seeds + [node for node in self._reachable if node.address in learned]
 
-    def after(self, endpoint: Endpoint, end: float) -> Endpoint:
-        """The endpoint to try next. Before starting over at the first seed, it looks for learned nodes until `end`."""
+    def after(self, endpoint: Endpoint, end: float, *, is_down: bool = False) -> Endpoint:
+        """The endpoint to try next. Before starting over at the first seed, it looks for learned nodes until `end`.
+
+        A learned node that `is_down` is dropped, and all are probed at once, since the others may be down too.
+        """
+        if is_down:
+            with self._probing:
+                self._reachable = [node for node in self._reachable if node is not endpoint]
         if endpoint not in self.usable()[:-1]:
             self._probe(end)
         usable = self.usable()

@@ -315,6 +315,19 @@ fn status_is_degraded_while_a_node_is_short_of_memory() {
 }
 
 #[test]
+fn a_terminal_cannot_announce_itself_as_the_list_refresh() {
+    let (cluster, user) = (Cluster::start(), model::access::team::REFRESH_USER);
+    let kind_of = |bearer: &str| {
+        let channel =
+            cluster.channel_with(1, Some(format!("portcullis://cluster/{}/{bearer}", crate::cluster::CLUSTER)));
+        let who = Person::new(&channel, user);
+        cluster.call_json(channel, &who, "RunningParts/Announce", json!({"host": "web-1"})).unwrap()["kind"].take()
+    };
+    assert_eq!(kind_of("terminal/CBP/2404"), "");
+    assert_ne!(kind_of(&format!("user/{user}")), "");
+}
+
+#[test]
 fn status_counts_no_part_that_lacks_a_fitting_certificate() {
     let cluster = Cluster::start();
     assert_eq!(call(&cluster, 1, "RunningParts/Announce", json!({"host": "web-1"}))["kind"], "");

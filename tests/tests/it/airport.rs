@@ -83,13 +83,20 @@ fn lose_the_link_and_then_a_node(add: [&str; 2]) {
         core.run(&["status"]).stdout.contains("Keep the spool devices").then_some(())
     });
 
+    // A connected node does not know of the refusal either.
+    let connected = core.json(&[&["primary", "inspect", "--lane", "2"][..], &refused[..]].concat());
+
     playground.restart(NODES[0]);
     status_when(&failing, "its events are uploaded", |it| it["connected"] == true && it["spooled"] == 0);
     let late = wait_for("the missed refusal is a late hit", SOON, || {
-        Some(core.json(&["island", "late-hits"])["answers"].take()).filter(|answers| *answers != json!([]))
+        Some(core.json(&["island", "late-hits"])["answers"].take()).filter(|it| it.as_array().unwrap().len() >= 2)
     });
-    assert_eq!((late.as_array().unwrap().len(), &late[0]["encounter"]), (1, &missed["encounter"]), "{late}");
-    assert_eq!(late[0]["documents"], json!([{ "asked": "Rune Halvard", "state": "recent-refusal" }]));
+    let late = late.as_array().unwrap();
+    assert_eq!(late.len(), 2, "{late:?}");
+    for answer in [&missed, &connected] {
+        let hit = late.iter().find(|it| it["encounter"] == answer["encounter"]).unwrap();
+        assert_eq!(hit["documents"], json!([{ "asked": "Rune Halvard", "state": "recent-refusal" }]));
+    }
     wait_for("every decision is stored once, and the referral is decided", SOON, || {
         let stored = [&visit, &refusal, &referral].map(|inspected| {
             let listed = core.json(&["crossing", "list", "--encounter", inspected["encounter"].as_str().unwrap()]);

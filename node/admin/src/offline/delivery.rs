@@ -49,6 +49,23 @@ fn referrals(decision: &LaneDecision) -> Vec<&Crossing> {
     referred.collect()
 }
 
+/// Whether a record that cannot be decrypted fails the search for a referral's final decisions.
+#[derive(Clone, Copy)]
+enum Unreadable {
+    Fails,
+    Skipped,
+}
+
+impl Unreadable {
+    /// The directory is current, so an unknown key counts as damage too.
+    fn handle<T>(self, decrypted: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+        match self {
+            Self::Fails => decrypted.map(Some).map_err(|error| ApiError::Internal(error.to_string())),
+            Self::Skipped => Ok(decrypted.ok()),
+        }
+    }
+}
+
 impl IslandService {
     /// Delivers decisions while this node leads an audit group, until it stops.
     pub(crate) async fn keep_delivering(self, node: Caller) {
@@ -109,10 +126,10 @@ impl IslandService {
             }
         }
         for (leaf, pending) in concluded {
-            if let Err(error) = Box::pin(self.apply_earlier_final_decisions(node, &pending)).await {
+            if let Err(error) = Box::pin(self.settle_referral(audit, leaf, node, &pending, gaps)).await {
                 tracing::warn!(leaf, %error, "a referral is not checked for a final decision yet");
             } else if let Err(error) = Box::pin(self.recheck_later_answers(audit, node, &pending, gaps)).await {
-                tracing::warn!(leaf, %error, "a decision is not checked against later offline answers yet");
+                tracing::warn!(leaf, %error, "a decision is not checked against later answers yet");
             } else {
                 leaves.push((leaf, None));
             }
@@ -174,9 +191,39 @@ impl IslandService {
         }
     }
 
+    /// Applies earlier final decisions to a referral whose records exist. An outage is awaited without limit. After too
+    /// many attempts at a damaged record, it applies those that it can read and raises an alarm.
+    async fn settle_referral(
+        &self,
+        log: &Group,
+        leaf: u64,
+        node: &Caller,
+        pending: &Pending,
+        gaps: &mut Gaps,
+    ) -> Result<(), ApiError> {
+        let result = Box::pin(self.apply_earlier_final_decisions(node, pending, Unreadable::Fails)).await;
+        if !matches!(result, Err(ApiError::Internal(_)))
+            || gaps.retries(log.id(), leaf, "a referral cannot be checked for a final decision")
+        {
+            return result;
+        }
+        match Box::pin(self.apply_earlier_final_decisions(node, pending, Unreadable::Skipped)).await {
+            Err(ApiError::Internal(reason)) => {
+                tracing::warn!(leaf, reason, "a final decision is stored, but not entered in its referral");
+                Ok(())
+            }
+            other => other,
+        }
+    }
+
     /// Applies to a referral any final decisions that were delivered before it. Delivering either one writes its own
     /// record before it looks for the other, so at least one of the two deliveries sees both.
-    async fn apply_earlier_final_decisions(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
+    async fn apply_earlier_final_decisions(
+        &self,
+        node: &Caller,
+        pending: &Pending,
+        unreadable: Unreadable,
+    ) -> Result<(), ApiError> {
         let referred = referrals(&pending.decision);
         let Some(encounter) = referred.first().map(|it| it.encounter) else { return Ok(()) };
         self.store.catch_up(None, DEADLINE).await?;
@@ -188,9 +235,11 @@ impl IslandService {
         let (found, mut finals, mut cases) = (self.store.get_many(&wanted).await?, Vec::new(), Vec::new());
         for record in found.into_iter().flatten().filter(|it| it.header.owner.as_str() == pending.header.agency) {
             if record.header.kind == RecordKind::I94 {
-                cases.push((record.header.id, records.decrypt_as::<Case>(&record)?));
+                cases.extend(
+                    unreadable.handle(records.decrypt_as::<Case>(&record))?.map(|case| (record.header.id, case)),
+                );
             } else if record.header.kind == RecordKind::Crossing {
-                let crossing: Crossing = records.decrypt_as(&record)?;
+                let Some(crossing) = unreadable.handle(records.decrypt_as::<Crossing>(&record))? else { continue };
                 if referred.iter().any(|referral| decides_referral(&crossing, referral)) {
                     finals.push((record.header.created, vec![(record.header.id, crossing)]));
                 }
@@ -269,5 +318,22 @@ impl IslandService {
         let terms = [("of_user", officer_header.user.clone()), ("decided_at", decided.at.rfc3339())];
         let terms = terms.map(|(field, value)| Term { field: field.into(), value }).to_vec();
         Ok(self.pipeline.draft(header, &EventPayload { terms, ..Default::default() })?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use node_core::services::shards::reach::out_of_reach;
+
+    use super::*;
+
+    #[test]
+    fn an_unreadable_record_counts_as_damage_and_is_then_skipped_alone() {
+        let unknown_key = || Err::<u8, _>(out_of_reach(GroupId::Directory));
+        assert!(matches!(Unreadable::Fails.handle(unknown_key()), Err(ApiError::Internal(_))));
+        assert!(matches!(Unreadable::Skipped.handle(unknown_key()), Ok(None)));
+        for unreadable in [Unreadable::Fails, Unreadable::Skipped] {
+            assert!(matches!(unreadable.handle(Ok(7)), Ok(Some(7))));
+        }
     }
 }

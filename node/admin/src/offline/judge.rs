@@ -257,7 +257,8 @@ impl IslandService {
                     continue;
                 }
             };
-            let is_marked = audit.read(|state| RESTORED_ANSWERS.get(state.0, &index))?.is_some();
+            // Only the first log receives uploads, and this node may have no replica of another.
+            let is_marked = audit.id() == FIRST && audit.read(|state| RESTORED_ANSWERS.get(state.0, &index))?.is_some();
             let is_before_restore = is_marked || self.precedes_the_restore(&payload);
             let rebuilt = self.rebuild_queries(&AuditedAnswer { header: &header, payload: &payload })?;
             // A connected node had a fresh watch set, so its lookouts are not searched again.
@@ -505,7 +506,7 @@ impl IslandService {
             };
             let draft = event.insert(self.pipeline.draft(late_header, &payload)?);
             draft.tokens.extend(bases.into_iter().map(|basis| basis.token(&self.records, &at_port.port)));
-            draft.tokens.extend((case.was_offline || case.is_before_restore).then(|| self.late_for(*index)));
+            draft.tokens.push(self.late_for(*index));
         }
         // If the answer lacked a group, the lookouts that were added and removed there since are unknown.
         let unjudgeable = queries.is_none() || *partial || case.has_history_gap;

@@ -46,7 +46,7 @@ impl Pass {
 }
 
 impl IslandService {
-    /// The token that lists the late hits of one offline answer.
+    /// The token that lists the late hits of one answer.
     pub(super) fn late_for(&self, answer: u64) -> Token {
         self.records.keys().ring().position(format!("late hits for answer {answer}").as_bytes())
     }

@@ -71,6 +71,7 @@ impl OverviewService {
         } else if admitted.is_system_with_certificate(&authority) {
             Some(PartKind::Authority)
         } else {
+            // Only a person's certificate counts here. A terminal's, which may claim any user, gives None.
             let is_refresh = admitted.certificate().is_some() && admitted.caller.user.as_str() == REFRESH_USER;
             is_refresh.then_some(PartKind::Refresh)
         })

@@ -5,12 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use model::access::principal::Category;
-use model::access::session::{IDLE_MAX_MS, Session, TOTAL_MAX_MS, displaced};
+use model::access::session::{IDLE_MAX_MS, SEEN_EVERY_MS, Session, TOTAL_MAX_MS, displaced};
 use model::audit::merkle::Hash;
 use model::base::limits::ISLAND_SESSIONS_MAX;
 use model::base::time::UnixMillis;
 
 use super::admission::lock;
+
+/// How far a current replica's record of a session's activity may lag. Activity is recorded only once in
+/// [`SEEN_EVERY_MS`]; as much again allows for batching and for differences between clocks.
+const SEEN_LAG_MS: u64 = 2 * SEEN_EVERY_MS;
 
 /// The local state of a session.
 enum LocalState {
@@ -84,9 +88,9 @@ impl OfflineSessions {
 
 /// Lets a portal's session go on although this island has not seen it in use. It may have been used at another node of
 /// the port, or here before a restart, and its user could not sign in again. The portal ends idle sessions instead
-/// (decision 157).
-pub fn waive_idle_limit(session: &mut Session, now: UnixMillis) {
-    if now.since(session.seen) >= IDLE_MAX_MS {
+/// (decision 157). A session that had already timed out at `current_at`, when the replica was current, stays ended.
+pub fn waive_idle_limit(session: &mut Session, current_at: UnixMillis, now: UnixMillis) {
+    if now.since(session.seen) >= IDLE_MAX_MS && current_at.since(session.seen) < IDLE_MAX_MS + SEEN_LAG_MS {
         session.seen = now;
     }
 }
@@ -156,9 +160,21 @@ mod tests {
     fn a_waived_idle_limit_does_not_extend_the_maximum_lifetime() {
         for (after, is_over) in [(IDLE_MAX_MS, false), (TOTAL_MAX_MS - 1, false), (TOTAL_MAX_MS, true)] {
             let mut session = session(1);
-            let now = session.begun.after(after);
-            waive_idle_limit(&mut session, now);
+            let (begun, now) = (session.begun, session.begun.after(after));
+            waive_idle_limit(&mut session, begun, now);
             assert_eq!(session.is_over(now), is_over, "{after}");
+        }
+    }
+
+    #[test]
+    fn a_session_that_timed_out_before_the_outage_stays_ended() {
+        let limit = IDLE_MAX_MS + SEEN_LAG_MS;
+        for (idle, is_over) in [(0, false), (IDLE_MAX_MS + SEEN_EVERY_MS, false), (limit - 1, false), (limit, true)] {
+            let mut session = session(1);
+            let current_at = session.seen.after(idle);
+            let now = current_at.after(2 * IDLE_MAX_MS);
+            waive_idle_limit(&mut session, current_at, now);
+            assert_eq!(session.is_over(now), is_over, "{idle}");
         }
     }
 

@@ -23,8 +23,9 @@ use model::base::ids::{PortId, UserId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
 use model::base::time::UnixMillis;
+use model::cluster::feature::Feature;
 use model::command::envelope::{Caller, Decision};
-use model::storage::tables::API_KEYS;
+use model::storage::tables::{API_KEYS, TIME};
 use prometheus::{IntCounter, IntCounterVec};
 use raft::error::GroupError;
 use raft::group::Group;
@@ -183,6 +184,20 @@ impl Authority {
         Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
     }
 
+    /// Whether every portal ends idle sessions itself. Portals are upgraded before the raise to the level that also
+    /// brings the rechecks of history.
+    fn portals_end_idle_sessions(&self) -> bool {
+        self.directory.machine().level().has(Feature::HistoryRechecks)
+    }
+
+    /// The latest time at which the directory replica is known to have been current. After a restart, only the time
+    /// that the directory last recorded proves that.
+    fn current_at(&self, now: UnixMillis) -> Result<UnixMillis, ApiError> {
+        let heard = self.directory.staleness().map(|age| now.before(age.as_millis() as u64));
+        let recorded = self.directory.read(|state| TIME.get(state.0, &()))?.map(|record| record.marked);
+        Ok(heard.max(recorded).unwrap_or_default())
+    }
+
     /// The time for expiry checks: the clock's, unless the directory's log proves a later one. Setting the clock back
     /// must not revive expired access.
     pub fn time(&self, clock: UnixMillis) -> UnixMillis {
@@ -216,8 +231,8 @@ impl Authority {
             Proof::Person { .. } if needs_no_session => (self.person(caller, now)?, None),
             Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
                 let mut session = self.session(caller, handle, on_island, left).await?;
-                if on_island && matches!(proof, Proof::Portal { .. }) {
-                    waive_idle_limit(&mut session, now);
+                if on_island && matches!(proof, Proof::Portal { .. }) && self.portals_end_idle_sessions() {
+                    waive_idle_limit(&mut session, self.current_at(now)?, now);
                 }
                 let is_locked = matches!(session.check(now, *certificate, session.epoch), Err(SessionFault::Locked));
                 // The user may have just re-authenticated, and this replica not applied it yet.

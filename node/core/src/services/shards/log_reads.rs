@@ -11,7 +11,7 @@ use model::audit::tiles::Tile;
 use model::base::error::Invalid;
 use model::base::limits::PAGE_BYTES_MAX;
 use model::base::time::UnixMillis;
-use model::storage::tables::LEAVES;
+use model::storage::tables::{LEAVES, UNJUDGED};
 use model::storage::{Result, StorageError};
 use raft::machine::State;
 use serde::{Deserialize, Serialize};
@@ -78,6 +78,8 @@ queries! {
     };
     /// Whether a receipt is among the events that are not archived.
     light LogHasRecent { receipt: Hash } -> bool = |state, _| Ok(state.leaf_of(receipt)?.is_some());
+    /// Whether an answer still awaits its rescreening.
+    light LogAwaitsRescreening { index: u64 } -> bool = |state, _| Ok(UNJUDGED.get(state.0, index)?.is_some());
     /// The log's size and the leaf of a receipt.
     archived LogReceipt { receipt: Hash } -> (u64, Option<Indexed>) =
         |state, _| Ok((state.shards()?.size(), leaf_of(state, receipt)?));

@@ -1,4 +1,4 @@
-//! The authorities of one cluster. Each keeps the others' addresses, and pulls their ledgers into its own.
+//! The authorities of one cluster. Each keeps the others' addresses, and exchanges ledgers with those that it reaches.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -16,9 +16,10 @@ use model::crypto::certificate::CertificateName;
 use tokio::sync::Notify;
 
 use super::split_address;
-use super::wire::{self, Answer, Request};
+use super::wire::{self, ANSWER_BYTES_MAX, Answer, REQUEST_BYTES_MAX, Request};
 use crate::pki::Authority;
 use crate::pki::requests::OWN_IDENTITY;
+use crate::pki::sharing::Shared;
 
 /// The addresses of the authorities, in the folder of an authority or of a section that renews its certificate.
 const FILE: &str = "authorities.json";
@@ -95,14 +96,31 @@ impl Peers {
         self.loss.notified().await;
     }
 
-    /// Answers the pull of the authority at `from`, whose own state has this digest.
-    pub(super) fn answer(&self, caller: Option<&Details>, from: &str, sha256: [u8; 32]) -> Result<Answer, CliError> {
-        let refusal = || wire::refused("only an authority may read the ledger".into());
+    /// Opens the CA, if the caller is another authority.
+    fn open_for(&self, caller: Option<&Details>) -> Result<Authority, CliError> {
+        let refusal = || wire::refused("only an authority may read or change the ledger".into());
         let caller = caller.ok_or_else(refusal)?;
-        let mut authority = Authority::open(&self.dir)?;
+        let authority = Authority::open(&self.dir)?;
         if caller.names != [CertificateName::authority(authority.ledger().cluster)?.to_string()] {
             return Err(refusal());
         }
+        Ok(authority)
+    }
+
+    /// Only an authority may send a request as large as a ledger.
+    pub(super) fn request_bytes_max(&self, caller: Option<&Details>) -> u32 {
+        if self.open_for(caller).is_ok() { ANSWER_BYTES_MAX } else { REQUEST_BYTES_MAX }
+    }
+
+    /// Merges the ledger that another authority has sent.
+    pub(super) fn merge(&self, caller: Option<&Details>, shared: Shared) -> Result<Answer, CliError> {
+        self.open_for(caller)?.absorb(shared, SystemClock.now())?;
+        Ok(Answer::Merged)
+    }
+
+    /// Answers the pull of the authority at `from`, whose own state has this digest.
+    pub(super) fn answer(&self, caller: Option<&Details>, from: &str, sha256: [u8; 32]) -> Result<Answer, CliError> {
+        let mut authority = self.open_for(caller)?;
         self.add(from);
         let shared = Some(authority.shared()?).filter(|shared| shared.digest() != sha256);
         // Silent ones are left out, or the authorities would remind each other of them forever.
@@ -111,9 +129,12 @@ impl Peers {
         Ok(Answer::Ledger { shared, authorities: answering.map(|(address, _)| address.clone()).collect() })
     }
 
-    /// Merges the ledger of the authority at an address. Returns whether that succeeded.
+    /// Exchanges ledgers with the authority at an address. Returns whether that succeeded.
     pub(super) async fn pull(&self, address: &str) -> bool {
-        let outcome = self.merge_from(address).await;
+        let (identity, pins) = (self.dir.join(OWN_IDENTITY), [self.ca_sha256]);
+        let (identity, pins) = (Some((identity.as_path(), identity.as_path())), pins.as_slice());
+        let ask = |request: Request| async move { wire::ask(address, pins, identity, &request).await };
+        let outcome = self.exchange(ask).await;
         if let Some(peer) = self.known.borrow_mut().get_mut(address) {
             match (&outcome, peer.answers.replace(outcome.is_ok())) {
                 (Ok(()), Some(true)) => peer.heard = Instant::now(),
@@ -131,20 +152,25 @@ impl Peers {
         outcome.is_ok()
     }
 
-    async fn merge_from(&self, address: &str) -> Result<(), CliError> {
+    /// Merges the other's ledger, and sends the result back if the other lacks some of it: it may not reach this authority.
+    async fn exchange<F>(&self, ask: impl Fn(Request) -> F) -> Result<(), CliError>
+    where
+        F: Future<Output = Result<Answer, CliError>>,
+    {
         let sha256 = Authority::open(&self.dir)?.shared()?.digest();
-        let (identity, request) =
-            (self.dir.join(OWN_IDENTITY), Request::Ledger { from: self.own_address.clone(), sha256 });
-        let answer =
-            wire::ask(address, &[self.ca_sha256], Some((identity.as_path(), identity.as_path())), &request).await?;
+        let answer = ask(Request::Ledger { from: self.own_address.clone(), sha256 }).await?;
         let Answer::Ledger { shared, authorities } = answer else { return Err(wire::unexpected()) };
         for other in &authorities {
             self.add(other);
         }
-        match shared {
-            Some(shared) => Authority::open(&self.dir)?.absorb(shared, SystemClock.now()),
-            None => Ok(()),
+        let Some(theirs) = shared else { return Ok(()) };
+        let (their_digest, mut authority) = (theirs.digest(), Authority::open(&self.dir)?);
+        authority.absorb(theirs, SystemClock.now())?;
+        let shared = authority.shared()?;
+        if shared.digest() != their_digest && !matches!(ask(Request::Merge { shared }).await?, Answer::Merged) {
+            return Err(wire::unexpected());
         }
+        Ok(())
     }
 
     /// Never returns.
@@ -171,17 +197,16 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
-    use model::base::ids::ClusterId;
+    use cli_base::system::SystemEntropy;
+    use model::base::ids::{ClusterId, NodeId};
     use model::base::time::UnixMillis;
+    use model::crypto::certificate::Bearer;
 
     use super::*;
+    use crate::pki::Order;
 
-    #[test]
-    fn only_an_authority_gets_the_ledger_and_becomes_a_peer() {
-        let (dir, cluster) = (tempfile::tempdir().expect("directory"), ClusterId([7; 16]));
-        Authority::create(dir.path(), cluster, UnixMillis(1_800_000_000_000)).expect("creates");
-        let peers = Peers::open(dir.path(), "a:1".into(), [0; 32]);
-        let named = |name: String| Details {
+    fn named(name: String) -> Details {
+        Details {
             names: vec![name],
             hosts: Vec::new(),
             serial: String::new(),
@@ -189,7 +214,52 @@ mod tests {
             not_after: UnixMillis(0),
             key_sha256: [0; 32],
             sha256: [0; 32],
+        }
+    }
+
+    #[tokio::test]
+    async fn a_revocation_spreads_from_an_authority_that_nobody_reaches() {
+        let dirs = [(); 2].map(|()| tempfile::tempdir().expect("directory"));
+        let (cluster, now, entropy) = (ClusterId([7; 16]), SystemClock.now(), SystemEntropy::open().expect("entropy"));
+        let mut first = Authority::create(dirs[0].path(), cluster, now).expect("creates");
+        for node in [1, 2] {
+            let order = Order { bearer: Bearer::Node(NodeId(node)), hosts: Vec::new(), days: 30 };
+            first.issue(&order, now, &entropy).expect("issues");
+        }
+        for (name, text) in first.files().expect("reads") {
+            std::fs::write(dirs[1].path().join(name), text).expect("writes");
+        }
+        let mut second = Authority::open(dirs[1].path()).expect("opens");
+        first.revoke("node/1", now).expect("revokes");
+        second.revoke("node/2", now).expect("revokes");
+
+        let unreached = Peers::open(dirs[0].path(), "a:1".into(), [0; 32]);
+        let other = Peers::open(dirs[1].path(), "b:1".into(), [0; 32]);
+        let caller = named(CertificateName::authority(cluster).expect("a name").to_string());
+        let ask = |request: Request| {
+            std::future::ready(match request {
+                Request::Ledger { from, sha256 } => other.answer(Some(&caller), &from, sha256),
+                Request::Merge { shared } => other.merge(Some(&caller), shared),
+                _ => Err(wire::unexpected()),
+            })
         };
+        unreached.exchange(ask).await.expect("exchanges");
+        assert_eq!(first.shared().expect("reads").digest(), second.shared().expect("reads").digest());
+        assert_eq!(second.ledger().issued.iter().filter(|issued| issued.revoked.is_some()).count(), 2);
+
+        let node = named(format!("portcullis://cluster/{cluster}/node/2"));
+        for stranger in [None, Some(&node)] {
+            assert!(other.merge(stranger, first.shared().expect("reads")).is_err());
+            assert_eq!(other.request_bytes_max(stranger), REQUEST_BYTES_MAX);
+        }
+        assert_eq!(other.request_bytes_max(Some(&caller)), ANSWER_BYTES_MAX);
+    }
+
+    #[test]
+    fn only_an_authority_gets_the_ledger_and_becomes_a_peer() {
+        let (dir, cluster) = (tempfile::tempdir().expect("directory"), ClusterId([7; 16]));
+        Authority::create(dir.path(), cluster, UnixMillis(1_800_000_000_000)).expect("creates");
+        let peers = Peers::open(dir.path(), "a:1".into(), [0; 32]);
         let node = named(format!("portcullis://cluster/{cluster}/node/2"));
         assert!(peers.answer(None, "b:1", [0; 32]).is_err() && peers.answer(Some(&node), "b:1", [0; 32]).is_err());
         let authority = named(CertificateName::authority(cluster).expect("a name").to_string());

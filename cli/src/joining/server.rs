@@ -30,7 +30,7 @@ use super::peers::{AUTHORITIES_MAX, Peers};
 use super::settings::Source;
 use super::split_address;
 use super::token::{JoinKey, KEY_FILE, Service};
-use super::wire::{self, Answer, EXCHANGE, Joined, REQUEST_BYTES_MAX, Request};
+use super::wire::{self, Answer, EXCHANGE, Joined, Request};
 use crate::install::ports::{self, Ports};
 use crate::pki::Authority;
 use crate::pki::requests::{certificates_in, digest_of, key_of, text_of};
@@ -219,7 +219,8 @@ impl Server {
         let read_request = async {
             stream.set_nodelay(true)?;
             let (mut connection, client_certificate) = acceptor.accept(stream).await?;
-            let request = wire::receive::<Request>(&mut connection, REQUEST_BYTES_MAX).await;
+            let bytes_max = self.peers.request_bytes_max(client_certificate.as_ref());
+            let request = wire::receive::<Request>(&mut connection, bytes_max).await;
             Ok::<_, std::io::Error>((connection, client_certificate, request))
         };
         let Ok(Ok((mut connection, client_certificate, request))) = timeout(REQUEST_DEADLINE, read_request).await
@@ -279,6 +280,7 @@ impl Server {
                 Ok(Answer::List { list: (!is_known).then_some(list), authorities: self.peers.addresses() })
             }
             Request::Ledger { from, sha256 } => self.peers.answer(client_certificate.as_ref(), &from, sha256),
+            Request::Merge { shared } => self.peers.merge(client_certificate.as_ref(), shared),
         }
     }
 

@@ -21,7 +21,8 @@ use super::settings::Inherited;
 use crate::pki::sharing::Shared;
 
 pub(super) const REQUEST_BYTES_MAX: u32 = 16 << 10;
-const ANSWER_BYTES_MAX: u32 = 16 << 20;
+/// Also the limit of another authority's request, which may hold a ledger.
+pub(super) const ANSWER_BYTES_MAX: u32 = 16 << 20;
 /// For connecting, with the handshake.
 const CONNECT: Duration = Duration::from_secs(10);
 /// For a whole exchange. The authority waits up to 10 s for the cluster.
@@ -38,6 +39,8 @@ pub(super) enum Request {
     List { number: u64, sha256: Option<[u8; 32]> },
     /// From the authority at the address `from`, whose own ledger has this digest: asks for the ledger.
     Ledger { from: String, sha256: [u8; 32] },
+    /// From an authority whose ledger has something that this one's lacks.
+    Merge { shared: Shared },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -60,6 +63,7 @@ pub(super) enum Answer {
         /// The other authorities that answer.
         authorities: Vec<String>,
     },
+    Merged,
     /// The same request would be refused again, and has changed nothing.
     Refused {
         text: String,

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use channel::download::{DownloadError, Token, USER_AGENT, download_as, uses_tls};
 use cli_base::error::CliError;
@@ -22,6 +23,8 @@ use crate::context::Globals;
 
 const TOKEN_BYTES_MAX: u64 = 16 << 10;
 const USER_AGENT_BYTES_MAX: usize = 256;
+/// How long an import is left alone once a slow one has been superseded.
+const SLOW_IMPORT_SECONDS: u64 = 24 * 60 * 60;
 const SYSTEM_AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
 /// Flags of `source refresh`.
@@ -142,14 +145,17 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         }
         let mut line = Refreshed { source: info.source.clone(), result: "not-modified", error: None, import: None };
         let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
+        let started = Instant::now();
         match refresh(globals, &args, &tokens, &info, &mut line).await {
             Ok(validators) => record.validators = validators,
             // Stop here: recording the failure and refreshing the other sources would be refused too, and each refusal
             // counts towards suspending the account.
             Err(Failure::Import(CliError::Client(error))) if error.counts_against_account() => return Err(error.into()),
-            // The import that took over records its own result.
+            // The import that took over records its own result. A refresh that outlasted the interval records its
+            // failure, which makes the others wait longer.
             Err(Failure::Import(CliError::Client(error)))
-                if every.is_some() && error.code == RefusalCode::ImportSuperseded.code() =>
+                if every.is_some_and(|seconds| started.elapsed().as_secs() < seconds)
+                    && error.code == RefusalCode::ImportSuperseded.code() =>
             {
                 continue;
             }
@@ -182,11 +188,14 @@ fn user_agent(text: &str) -> Result<String, String> {
 
 /// Whether a refresh that runs at this interval leaves a source to another: the source was confirmed within half the
 /// interval, or an import of it began within the interval and has not ended. A refresh's own last run is never so recent.
+/// After a slow import was superseded, the next one gets more time, or refreshes would supersede each other without end.
 fn is_attended(info: &v1::SourceInfo, every_seconds: u64, now: UnixMillis) -> bool {
     let under_way = info.last.as_ref().filter(|run| run.result == "incomplete");
     let begun = under_way.and_then(|run| UnixMillis::read("at", &run.at).ok());
+    let is_slow = info.refresh_error.ends_with(RefusalCode::ImportSuperseded.code());
+    let allowed_seconds = if is_slow { every_seconds.max(SLOW_IMPORT_SECONDS) } else { every_seconds };
     info.age_seconds.is_some_and(|age| age < every_seconds / 2)
-        || begun.is_some_and(|at| now.since(at) / 1_000 < every_seconds)
+        || begun.is_some_and(|at| now.since(at) / 1_000 < allowed_seconds)
 }
 
 fn token(flag: &str) -> Result<Token, CliError> {
@@ -310,6 +319,19 @@ mod tests {
             assert_eq!(super::is_attended(&info, 3_600, now), is_skipped, "{info:?}");
         }
         assert!(!super::is_attended(&v1::SourceInfo::default(), 3_600, now));
+    }
+
+    #[test]
+    fn an_import_that_superseded_a_slow_one_gets_a_day() {
+        let (now, superseded) = (UnixMillis(1_800_000_000_000), "the import failed: import-superseded");
+        for (error, begun_seconds_ago, is_skipped) in
+            [(superseded, 86_399, true), (superseded, 86_400, false), ("the import failed: unavailable", 60, false)]
+        {
+            let at = now.before(begun_seconds_ago * 1_000).rfc3339();
+            let last = Some(v1::ImportRun { result: "incomplete".into(), at, ..Default::default() });
+            let info = v1::SourceInfo { refresh_error: error.into(), last, ..Default::default() };
+            assert_eq!(super::is_attended(&info, 60, now), is_skipped, "{info:?}");
+        }
     }
 
     #[test]

@@ -37,6 +37,8 @@ controller:
 # Never reuse an id. A node may have a `region` and a `zone`, and the node of a port has its code as `port`.
 # The controller puts a node's `addresses` (IP addresses or DNS names) into its certificate.
 nodes: [{id: 1}, {id: 2}, {id: 3}]
+# With the controller, an upgrade deletes a node that is missing from `nodes` only if its id is listed here.
+removed: []
 
 # Without the controller: the ids of the nodes that found the cluster, and of those that join it. Set them with --set, and upgrade
 # without them once the nodes are members: a node that lost its volume would otherwise start again under its old id, without its votes.
@@ -70,12 +72,9 @@ s3:
   enabled: false
   cidrs: []
 
-# An existing root key: --set-file rootKey=cluster.key. Helm then stores it with the release; to avoid that, create the secret
-# `root-key` with the key `cluster.key` before you install.
-rootKey: ""
-
 # An outside CA: the secret with ca.pem, revoked.pem, and NAME.pem and NAME.key for each node-ID and user-ADMINISTRATOR,
 # user-cluster-controller, user-list-refresh, portal-main and portal-gateway. Replace its content to renew them.
+# Remove the administrators' keys from it after the founding.
 certificates:
   secret: ""
 
@@ -141,5 +140,5 @@ restore:
   reason: ""
   # Further flags of `portcullis-node restore plan`, such as --until=TIME.
   planArgs: []
-  # The ids to restore. By default the first core node with the controller, and all of them without it.
+  # The ids to restore. By default the lowest of a core node with the controller, and all core nodes without it.
   nodes: []

@@ -9,7 +9,7 @@ from typing import Any
 from .apiserver import pod, server
 from .common import K8S, ROOT, Failed, need, none, run, scratch
 from .manifests import OPERATORS, of_kind, pod_rules, schema_faults, selects, template
-from .packaging import FIRST_START, FOUNDING, NAMESPACE, PLAN, PORTAL, RESTORE, helm, layout, rendered
+from .packaging import FIRST_START, FOUNDING, NAMESPACE, NEW_NODES, PLAN, PORTAL, RESTORE, helm, layout, rendered
 
 RELEASED = "fec49ebf"
 WORKLOADS = ("StatefulSet", "CronJob", "Deployment", "Job")
@@ -20,7 +20,6 @@ EVERYTHING = {
     "init": {"profile": "screening", "agency": "ACME=Acme", "controls": True, "founders": {"roles": []}},
     "nodes": NODES,
     "lanes": {"cidrs": ["198.51.100.0/24"]},
-    "rootKey": "a key",
     "certificates": {"secret": "issued"},
     "keyService": {
         "socket": "/run/kms/plugin.sock",
@@ -88,6 +87,8 @@ def common_rules(objects: list[Any]) -> Rules:
     reached = {port for port, _ in opened(objects, controller, "egress")}
     yield "the controller reaches DNS, the API server and the nodes", {53, 6443, 7000} <= reached
     yield "nothing reaches the controller", not opened(objects, controller, "ingress")
+    budget = named(objects, "PodDisruptionBudget", "portcullis")["spec"]
+    yield "a crashing pod can be evicted", budget["unhealthyPodEvictionPolicy"] == "AlwaysAllow"
     peer = {"podSelector": controller["spec"]["selector"]}
     for it in of_kind(objects, "StatefulSet"):
         start = {"configMapRef": {"name": it["metadata"]["name"].replace("node", "start"), "optional": True}}
@@ -134,11 +135,13 @@ def restore_rules(objects: list[Any], job: str) -> Rules:
     yield f"only the job {job}", names(objects, "Job") == [job]
     yield "only ports run during a restore", names(objects, "StatefulSet") == ["node-4", "node-5"]
     yield "the controller knows the restored node", settings(objects)["restoring"] == [11]
+    records = [it["data"] for it in of_kind(objects, "ConfigMap") if it["metadata"]["name"] == "restored"]
+    yield "a restore is recorded, and a plan is not", records == ([] if job == "restore-plan" else [{"lowest": "11"}])
 
 
 def renders() -> str:
     need("helm")
-    new_nodes = f"--set-json=nodes={json.dumps([{'id': 11}, {'id': 12}, *NODES[3:]])}"
+    new_nodes = f"--set-json=nodes={json.dumps([{'id': 12}, {'id': 11}, *NODES[3:]])}"
     with scratch() as work:
         plain, full = rendered(work, FOUNDING), rendered(work, *ALL, f"--api-versions={OPERATORS}")
         planning, restoring = (rendered(work, *ALL, new_nodes, *flags) for flags in ([RESTORE, PLAN], [RESTORE]))
@@ -161,8 +164,18 @@ def renders() -> str:
     return f"{len(every)} sets of values give valid objects, closed networks and hardened pods"
 
 
+def refused(work: Path, message: str, *flags: str) -> None:
+    try:
+        helm(work, "upgrade", "portcullis", K8S, "--set=image.tag=next", *flags)
+    except Failed as failed:
+        if message not in str(failed):
+            raise
+    else:
+        raise Failed(f"an upgrade was not refused with `{message}`")
+
+
 def founding(work: Path, kubectl: Any) -> None:
-    """A new release: its pods, the controller's rights, the root key and what an uninstallation leaves."""
+    """A new release: its pods, the controller's rights, the upgrades that are refused, and what an uninstallation leaves."""
 
     def may(namespace: str, *words: str) -> bool:
         account = f"--as=system:serviceaccount:{NAMESPACE}:controller"
@@ -186,15 +199,16 @@ def founding(work: Path, kubectl: Any) -> None:
         ("default", "get", "secrets"): False,
     }
     none(f"the controller's right {right} is not {held}" for right, held in rights.items() if may(*right) != held)
-    try:
-        helm(work, "upgrade", "portcullis", K8S, FOUNDING, "--set=rootKey=another")
-    except Failed as failed:
-        if "rootKey: differs" not in str(failed):
-            raise
-    else:
-        raise Failed("an upgrade replaced the root key")
+    refused(work, "controller.enabled: is not set")
+    kubectl("create", "secret", "generic", "controller", f"--namespace={NAMESPACE}")
+    refused(work, "administrators: is empty")
+    refused(work, "nodes: lacks the installed node 4", FOUNDING)
+    helm(work, "upgrade", "portcullis", K8S, FOUNDING, "--set=removed={4,5}")
+    for flags in ([RESTORE], []):
+        helm(work, "upgrade", "portcullis", K8S, FOUNDING, NEW_NODES, *flags)
+    refused(work, "nodes: a restore replaced", FOUNDING, "--set=removed={11,12,13}")
     helm(work, "uninstall", "portcullis")
-    kubectl("get", "secret/root-key", f"--namespace={NAMESPACE}")
+    kubectl("get", "configmap/restored", f"--namespace={NAMESPACE}")
     if "Terminating" in kubectl("get", "namespaces"):
         raise Failed("an uninstallation deletes a namespace")
 

@@ -267,6 +267,11 @@ cases:
   purges fail, and the record index stays behind:
     series: {portcullis_retention_failures_total: 0+6x90, 'portcullis_record_index_behind{group="records-0"}': 0x9 1x80}
     fires: {55: [], 65: [RetentionFails warning], 75: [RetentionFails warning, RecordIndexBehind warning]}
+  the controller restarts, and later needs an operator:
+    series:
+      'kube_deployment_status_replicas_available{job="kube-state-metrics",namespace="portcullis",deployment="controller"}': 0x4 1x9 0x40
+      'kube_deployment_status_replicas_available{job="kube-state-metrics",namespace="other",deployment="controller"}': 0x55
+    fires: {40: [], 50: [ControllerNotReady warning]}
   a list cannot be refreshed:
     series:
       up: 1x130

@@ -167,6 +167,13 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} cannot be scraped."
             runbook: docs/operate/runbooks.md#portcullisnodedown
+        - alert: PortcullisControllerNotReady
+          expr: max by (namespace) (kube_deployment_status_replicas_available{namespace=~"portcullis.*", deployment="controller"}) == 0
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            summary: "The controller in {{ $labels.namespace }} is not ready, and may need an operator."
+            runbook: docs/operate/runbooks.md#portculliscontrollernotready
         - alert: PortcullisNodeMissing
           expr: count by (job) (up{job=~"portcullis.*"}) < max_over_time(count by (job) (up{job=~"portcullis.*"})[1d:5m])
           for: 10m

@@ -176,6 +176,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped."
           runbook: docs/operate/runbooks.md#portcullisnodedown
+      # From kube-state-metrics. The controller is also unready while it adds or readmits a node.
+      - alert: PortcullisControllerNotReady
+        expr: max by (namespace) (kube_deployment_status_replicas_available{namespace=~"portcullis.*", deployment="controller"}) == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The controller in {{ $labels.namespace }} is not ready, and may need an operator."
+          runbook: docs/operate/runbooks.md#portculliscontrollernotready
       # A pod that is not scheduled is no target, and so is never down.
       - alert: PortcullisNodeMissing
         expr: count by (job) (up{job=~"portcullis.*"}) < max_over_time(count by (job) (up{job=~"portcullis.*"})[1d:5m])

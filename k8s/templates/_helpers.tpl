@@ -49,6 +49,15 @@
   {{- toJson $ids -}}
 {{- end -}}
 
+{{/* The lowest id of a core node. */}}
+{{- define "portcullis.lowestCore" -}}
+  {{- $lowest := 0 -}}
+  {{- range include "portcullis.cores" . | fromJsonArray -}}
+    {{- if or (not $lowest) (lt (atoi .) $lowest) }}{{ $lowest = atoi . }}{{ end -}}
+  {{- end -}}
+  {{- $lowest -}}
+{{- end -}}
+
 {{/* A list of CIDRs as the peers of a network policy, as JSON. */}}
 {{- define "portcullis.peers" -}}
   {{- $peers := list -}}
@@ -139,7 +148,7 @@
   {{- $ids := list -}}
   {{- if .Values.restore.from -}}
     {{- $ids = include "portcullis.cores" . | fromJsonArray -}}
-    {{- if (include "portcullis.parts" . | fromJson).issues }}{{ $ids = list (first $ids) }}{{ end -}}
+    {{- if (include "portcullis.parts" . | fromJson).issues }}{{ $ids = list (include "portcullis.lowestCore" .) }}{{ end -}}
     {{- with .Values.restore.nodes -}}
       {{- $ids = list -}}
       {{- range . }}{{ $ids = append $ids (toString (int .)) }}{{ end -}}

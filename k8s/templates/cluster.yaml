@@ -12,6 +12,8 @@
 
 {{- $budget := .Files.Get "base/disruption-budget.yaml" | fromYaml -}}
 {{- $_ := set $budget.spec "minAvailable" (sub (len $cores) 1) -}}
+{{- /* The controller replaces an outdated pod that crashes by evicting it. */ -}}
+{{- if $parts.controller }}{{ $_ := set $budget.spec "unhealthyPodEvictionPolicy" "AlwaysAllow" }}{{ end -}}
 {{- $objects = append $objects $budget -}}
 
 {{- if gt (len .Values.nodes) (len $cores) -}}

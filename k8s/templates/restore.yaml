@@ -61,3 +61,10 @@
   {{- include "portcullis.keyService" (list $ $pod) -}}
   {{- if or (not $values.restore.reason) (eq $index 0) }}{{ include "portcullis.print" (list $.Release.Namespace $job) }}{{ end -}}
 {{- end -}}
+
+{{- /* It outlives the restore, so that guards.yaml can refuse the replaced nodes. */ -}}
+{{- if and $restored (not $values.restore.reason) (include "portcullis.parts" . | fromJson).issues -}}
+  {{- $metadata := dict "name" "restored" "annotations" (dict "helm.sh/resource-policy" "keep") -}}
+  {{- $data := dict "lowest" (include "portcullis.lowestCore" .) -}}
+  {{- include "portcullis.print" (list .Release.Namespace (dict "apiVersion" "v1" "kind" "ConfigMap" "metadata" $metadata "data" $data)) -}}
+{{- end -}}

@@ -41,7 +41,8 @@ impl Controller<'_> {
         for pod in pods.iter().filter(|pod| Some(pod.node.id) != readmitting) {
             let (node, joiner) = (&pod.node, joiners.iter().find(|it| it.node == pod.node.id));
             if let Some(joiner) = joiner {
-                progress = progress.max(Progress::Working(format!("adding node {}: {}", node.id, joiner.waits)));
+                let waits = if joiner.waits.is_empty() { "it is catching up" } else { &joiner.waits };
+                progress = progress.max(Progress::Working(format!("adding node {}: {waits}", node.id)));
             }
             if joiner.is_some() || members.contains(&node.id) {
                 self.keep_node(node).await?;

@@ -14,7 +14,7 @@ use super::api::secret;
 use super::certificates::{Issuer, entropy};
 use super::controller::Controller;
 use super::files::Files;
-use super::pods::{Crash, DAMAGED, Pod, Restart, group_that_needs, next_restart};
+use super::pods::{Crash, DAMAGED, Pod, Restart, group_that_needs, lost_quorum, next_restart};
 use super::progress::Progress;
 use super::settings::{API_PORT, Node};
 use crate::pki::requests::{digest_of, new_key};
@@ -156,9 +156,12 @@ impl Controller<'_> {
             self.readmitted.insert(node, Instant::now());
             return Ok(Progress::Working(format!("readmitted node {node}")));
         }
+        if let Some(text) = lost_quorum(pods) {
+            return Ok(Progress::NeedsOperator(text));
+        }
         let mut progress = Progress::Settled;
         for (pod, crash) in pods.iter().filter_map(|pod| Some((pod, pod.crash.as_ref()?))) {
-            match self.obstacle(client, &pod.node, crash, pods).await? {
+            match self.obstacle(client, &pod.node, crash).await? {
                 Some(advice) => {
                     let Crash { code, last_line } = crash;
                     let text = format!("{} keeps exiting with code {code}: {last_line}. {advice}", pod.node.pod());
@@ -176,19 +179,10 @@ impl Controller<'_> {
     }
 
     /// What the operator must do about a crashing node. None if it can be readmitted.
-    async fn obstacle(
-        &self,
-        client: Option<&Client>,
-        node: &Node,
-        crash: &Crash,
-        pods: &[Pod],
-    ) -> Result<Option<String>, CliError> {
-        const RESTORE: &str = "If the other nodes' volumes are intact, start those nodes. Otherwise restore a backup; see \
-                               \"Restore\" in docs/operate/kubernetes.md";
+    async fn obstacle(&self, client: Option<&Client>, node: &Node, crash: &Crash) -> Result<Option<String>, CliError> {
         let id = node.id;
         let advice = match client {
             _ if crash.code != DAMAGED => format!("See `kubectl logs --previous {}`", node.pod()),
-            _ if !pods.iter().any(|pod| pod.node.is_core() && pod.is_ready) => format!("No node is ready. {RESTORE}"),
             None => format!("Run `portcullis cluster readmit {id}`, or set controller.account to have it done"),
             Some(_) if self.readmitted.get(&id).is_some_and(|at| at.elapsed() < READMIT_EVERY) => {
                 format!(
@@ -201,7 +195,7 @@ impl Controller<'_> {
                     _ if overview.nodes.iter().all(|it| it.node != id) => {
                         "It is not a member: remove it from `nodes`".into()
                     }
-                    Some(group) => format!("The group {} has no quorum without it. {RESTORE}", group.group),
+                    Some(group) => format!("It is readmitted once the other voters of {} are up", group.group),
                     None => return Ok(None),
                 }
             }

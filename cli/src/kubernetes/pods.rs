@@ -27,6 +27,8 @@ pub(super) struct Pod {
     pub(super) is_outdated: bool,
     /// Set while its container fails again and again.
     pub(super) crash: Option<Crash>,
+    /// The code with which its container last exited.
+    pub(super) last_exit: Option<i64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -80,6 +82,7 @@ impl Pod {
             is_steady: false,
             is_outdated: revision.is_string() && *revision != metadata["labels"]["controller-revision-hash"],
             crash: Crash::of(container),
+            last_exit: ["state", "lastState"].iter().find_map(|key| container[key]["terminated"]["exitCode"].as_i64()),
         }
     }
 }
@@ -137,6 +140,25 @@ pub(super) fn group_that_needs(groups: &[OverviewGroup], node: u64) -> Option<&O
     groups.iter().find(|group| 2 * group.working.iter().filter(|it| **it != node).count() <= group.voters.len())
 }
 
+/// What to do if core nodes have lost their data, and none is ready to vouch for it.
+pub(super) fn lost_quorum(pods: &[Pod]) -> Option<String> {
+    let cores = pods.iter().filter(|pod| pod.node.is_core());
+    // A pod's last exit also counts while its container runs again, so that the message stays the same.
+    let (lost, others): (Vec<&Pod>, Vec<&Pod>) = cores.clone().partition(|pod| pod.last_exit == Some(DAMAGED));
+    if !lost.iter().any(|pod| pod.crash.is_some()) || cores.clone().any(|pod| pod.is_ready) {
+        return None;
+    }
+    let names = |pods: &[&Pod]| Vec::from_iter(pods.iter().map(|pod| pod.node.pod())).join(", ");
+    let down = Vec::from_iter(others.iter().copied().filter(|pod| !pod.is_running));
+    let first = if down.is_empty() { String::new() } else { format!("First try to start {}. ", names(&down)) };
+    let claim = others.iter().find(|pod| pod.is_running).or(others.first()).unwrap_or(&lost[0]).node.pod();
+    Some(format!(
+        "no quorum can readmit {}, whose data is lost, damaged or outdated. {first}If the right volumes cannot be \
+         mounted, follow \"Restore\" in docs/operate/kubernetes.md with restore.claim=backup-{claim}",
+        names(&lost)
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -174,6 +196,23 @@ mod tests {
         ] {
             assert_eq!(next_restart(&pods(words), last), expected, "{words}");
         }
+    }
+
+    #[test]
+    fn a_lost_quorum_names_every_lost_node_and_a_survivors_backup() {
+        let advice = |words: &str, lost: &[usize]| {
+            let mut pods = pods(words);
+            lost.iter().for_each(|at| pods[*at].last_exit = Some(DAMAGED));
+            pods[lost[0]].crash = Some(Crash { code: DAMAGED, last_line: String::new() });
+            lost_quorum(&pods).unwrap_or_default()
+        };
+        assert_eq!(advice("core: core:s core:s", &[0]), "");
+        let two_lost = advice("core: core:r core:r", &[0, 1]);
+        assert!(
+            two_lost.contains("readmit node-0-0, node-1-0,") && two_lost.ends_with("=backup-node-2-0"),
+            "{two_lost}"
+        );
+        assert!(advice("core: core: core:r", &[0]).contains("First try to start node-1-0."));
     }
 
     #[test]

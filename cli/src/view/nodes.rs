@@ -89,7 +89,9 @@ impl Nodes {
         if self.placement == "under-way" {
             text.push_str("\nVoters or replicas are changing: see `portcullis cluster placement status`.");
         }
-        if let Some(authority) = &self.authority {
+        if self.authority.as_deref().is_some_and(|address| !crate::joining::accepts_connections(address)) {
+            text.push_str("\nThe Kubernetes controller adds the nodes that the chart's value `nodes` lists.");
+        } else if let Some(authority) = &self.authority {
             let _ = write!(text, "\nAuthority: {authority}. Unused tokens: {}.", self.unused_tokens);
         }
         text

@@ -142,7 +142,9 @@ pub(super) async fn set_up(
     first.found(founding.to_message()?, secret.as_bytes()).await?;
 
     let mut people = Vec::new();
-    for founder in founding.founders.iter().filter(|founder| ![REFRESH_USER, CONTROLLER_USER].contains(&founder.user.as_str())) {
+    for founder in
+        founding.founders.iter().filter(|founder| ![REFRESH_USER, CONTROLLER_USER].contains(&founder.user.as_str()))
+    {
         // Enrolment takes a request from each of two administrators, and the first must not come from the account's own
         // holder.
         let by = if founder.user == national[0] { [&second, &first] } else { [&first, &second] };

@@ -18,7 +18,7 @@ const VARIABLE: &str = "PORTCULLIS_DISCOVERY";
 pub(crate) const MEMBERS_FILE: &str = "PORTCULLIS_MEMBERS_FILE";
 /// Set by `serve`: `source refresh` refreshes nothing, and keeps its context's list of nodes current until it is stopped.
 pub(crate) const ONLY_LEARNS: &str = "PORTCULLIS_ONLY_LEARNS";
-/// Set by `serve`: the id of the node that it runs, if it runs one.
+/// Set by `serve`: the id of the node that it runs, or empty.
 pub(crate) const BESIDE_NODE: &str = "PORTCULLIS_BESIDE_NODE";
 const HOST_NAME_FILE: &str = "/proc/sys/kernel/hostname";
 /// Set by `serve`: the seconds between the runs of `source refresh`.

@@ -18,7 +18,7 @@ impl OneRun {
     pub(crate) async fn begin(config: &Config, kind: Kind) -> Result<Self, CliError> {
         let name = kind.name();
         let missing = || CliError::Failed(format!("the configuration in {} has no [{name}]", config.dir.display()));
-        let process = Program::of(config, config.section(kind).ok_or_else(missing)?)?.start()?;
+        let process = Program::of(config, config.section(kind).ok_or_else(missing)?)?.uncounted().start()?;
         let ((stop, stopped), (first_line, listening)) = (oneshot::channel(), oneshot::channel());
         let mut first_line = Some(first_line);
         let on_line = move |_: String| {

@@ -44,7 +44,7 @@ pub(super) struct Program {
     only_learns: bool,
     /// The interval of a program that `serve` repeats.
     every: Option<Duration>,
-    /// The id of the node in the same configuration.
+    /// The id of the node that runs beside it, or an empty text. None if `status` must not count the process.
     beside: Option<String>,
 }
 
@@ -68,7 +68,8 @@ impl Program {
             own_program()?
         };
         let (kind, folder) = (section.kind, Folder(config.dir.clone()));
-        let (label, beside) = (kind.name().to_string(), config.section(Kind::Node).and_then(|it| it.text("node-id")));
+        let label = kind.name().to_string();
+        let beside = Some(config.section(Kind::Node).and_then(|it| it.text("node-id")).unwrap_or_default());
         Ok(Self { label, kind, path, arguments, folder, user: None, only_learns: false, every: None, beside })
     }
 
@@ -104,6 +105,11 @@ impl Program {
         Self { label: format!("{}-nodes", self.label), only_learns: true, ..self.clone() }
     }
 
+    /// For a process that is meant to end soon, so that `status` does not miss it afterwards.
+    pub(super) fn uncounted(self) -> Self {
+        Self { beside: None, ..self }
+    }
+
     pub(super) fn repeated(self, every: Duration) -> Self {
         Self { every: Some(every), ..self }
     }
@@ -113,7 +119,7 @@ impl Program {
         command.args(&self.arguments).current_dir(&self.folder.0).stdout(Stdio::piped()).stderr(Stdio::piped());
         command.env_remove("PORTCULLIS_CONTEXT").env(child::SUPERVISED, "1");
         command.env(discovery::MEMBERS_FILE, self.folder.of(self.kind).join(site::MEMBERS));
-        command.env(discovery::BESIDE_NODE, self.beside.as_deref().unwrap_or_default());
+        command.env_remove(discovery::BESIDE_NODE).envs(self.beside.as_ref().map(|id| (discovery::BESIDE_NODE, id)));
         command.env_remove(discovery::ONLY_LEARNS).envs(self.only_learns.then_some((discovery::ONLY_LEARNS, "1")));
         for name in START_VARIABLES {
             command.env_remove(name);

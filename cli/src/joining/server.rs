@@ -109,7 +109,7 @@ impl Server {
         crate::install::site::share_members(&members, &client.config().endpoints);
         let client = client.with_discovery(Discovery::SavedIn(members));
         tokio::spawn(client.keep_learning());
-        if crate::child::is_supervised() {
+        if std::env::var_os(crate::discovery::BESIDE_NODE).is_some() {
             crate::discovery::announce(&client);
         }
         Ok(Self {

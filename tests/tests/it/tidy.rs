@@ -329,9 +329,9 @@ const LAYERS: [(&str, &str); 3] = [
     ("node/core/src/", "runtime keys audit gate records screening cluster backup config services"),
     (
         "node/core/src/services/",
-        "monitoring shards requests reading writing reference trust documents crossings cases manifests pointers stays \
-         images overrides verdict partners search offline audit_events primary screening audit_log self_test take_back \
-         parts wiring",
+        "gap_texts monitoring shards requests reading writing reference trust documents crossings cases manifests \
+         pointers stays images overrides verdict partners search offline audit_events primary screening audit_log \
+         self_test take_back parts wiring",
     ),
 ];
 

@@ -5,6 +5,7 @@ pub mod audit_log;
 pub mod cases;
 pub mod crossings;
 pub mod documents;
+mod gap_texts;
 pub mod images;
 pub mod manifests;
 pub mod monitoring;

@@ -15,10 +15,6 @@ use proto::v1 as message;
 
 use crate::services::requests::terms::{ENTRY_LINE, FLAG, PARTNER_GAP};
 
-pub(crate) const PARTIAL: &str = "part of the records did not answer in time";
-
-pub(crate) const UNKNOWN_STATUS: &str = "how the document stands is not known";
-
 const UNREADABLE: &str = "its instructions could not be read; open the lookout";
 
 /// What is known about a party besides its lookouts and documents.

@@ -15,8 +15,7 @@ use proto::v1 as message;
 use raft::metrics::Registry;
 
 use crate::runtime::error::ApiError;
-use crate::services::partners::follow::NOT_FOR_SYSTEMS;
-use crate::services::verdict::{PARTIAL, UNKNOWN_STATUS};
+use crate::services::gap_texts::{NOT_FOR_SYSTEMS, PARTIAL, UNKNOWN_STATUS};
 
 const PORTS_MAX: usize = 1_024;
 const PARTNERS_MAX: usize = 64;

@@ -11,13 +11,12 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
+use crate::services::gap_texts::NOT_FOR_SYSTEMS;
 use crate::services::partners::consult::{Consultation, Consultations, flags_of, unchecked};
 use crate::services::partners::directory::is_system;
 use crate::services::partners::status::PartnerStatus;
 use crate::services::verdict::{Flags, PartyFindings};
 
-/// The "not checked" line in every verdict for a calling system, if any partner is declared.
-pub(crate) const NOT_FOR_SYSTEMS: &str = "partners: only a certified user can ask them";
 const NOT_FOR_ENTITIES: &str = "partners: are not asked about a whole entity; screen each identity";
 /// Distinguishes a ticket from other tokens under the same key.
 pub const TICKET: &str = "partner ticket 1";

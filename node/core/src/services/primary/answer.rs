@@ -15,6 +15,7 @@ use search::presented::{Presented, UNREADABLE_ZONE};
 
 use crate::services::crossings::VisibleCrossing;
 use crate::services::documents::Papers;
+use crate::services::gap_texts::{PARTIAL, UNKNOWN_STATUS};
 use crate::services::manifests::lane::ShownMeeting;
 use crate::services::primary::checks::manifests::manifest_instruction;
 use crate::services::primary::checks::report::{Gap, Report};
@@ -24,7 +25,7 @@ use crate::services::primary::lane::Party;
 use crate::services::search::bands::{Bands, More, more};
 use crate::services::search::messages::check_message;
 use crate::services::stays::History;
-use crate::services::verdict::{Flags, Instructions, PARTIAL, PartyFindings, UNKNOWN_STATUS};
+use crate::services::verdict::{Flags, Instructions, PartyFindings};
 
 /// What was looked up about a traveller, or about the vehicle.
 #[derive(Default)]

@@ -10,10 +10,10 @@ use proto::v1 as message;
 use search::presented::Presented;
 
 use crate::services::documents::is_reported;
-use crate::services::partners::follow::NOT_FOR_SYSTEMS;
+use crate::services::gap_texts::{NOT_FOR_SYSTEMS, PARTIAL, UNKNOWN_STATUS};
 use crate::services::search::bands::{Bands, More};
 use crate::services::search::messages::check_message;
-use crate::services::verdict::{Flags, Instructions, PARTIAL, UNKNOWN_STATUS};
+use crate::services::verdict::{Flags, Instructions};
 
 /// The line that reports a partner's hit to a client that reads only `hits` and `unchecked`.
 const PARTNER_HIT: &str = "partners: there is a hit to review";

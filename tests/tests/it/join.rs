@@ -128,7 +128,7 @@ fn a_port_never_votes_and_a_node_that_lost_its_disk_does_not_return() {
     core.stop();
     fs::remove_dir_all(core.dir().join("node/data")).unwrap();
     core.start();
-    wait_for("the node refuses its empty directory", SOON, || core.log().contains("is new").then_some(()));
+    wait_for("the node refuses its empty directory", SOON, || core.log().contains("holds no data").then_some(()));
     for node in ["3", "2"] {
         cli.json(&["node", "drain", node]);
     }

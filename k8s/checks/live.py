@@ -121,6 +121,9 @@ def well_ill_and_well(work, nodes, prometheus):
     run(*portcullis, "generate", "border", "--people", "500", "--out", work / "border")
     run(*portcullis, "replay", work / "border", "--concurrency", "4")
     run(*portcullis, "screen", "--name", "Test Question")
+    traveller = ["--lane", "1", "--name", "Test Question"]
+    encounter = json.loads(run(*portcullis, "--output", "json", "primary", "inspect", *traveller))["encounter"]
+    run(*portcullis, "primary", "dispose", encounter, *traveller, "--disposition", "referred")
     # He may not, so a denial is counted.
     subprocess.run([*portcullis, "--as", "auditor", "screen", "--name", "Test Question"], capture_output=True)
     answered = eventually(lambda: all_answer(prometheus, OF_AN_OUTAGE + UNPROVOKED))

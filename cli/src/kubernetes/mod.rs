@@ -10,4 +10,6 @@ mod founding;
 mod members;
 mod pods;
 mod progress;
+mod readmission;
+mod restarts;
 mod settings;

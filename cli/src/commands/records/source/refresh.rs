@@ -195,7 +195,7 @@ fn is_attended(info: &v1::SourceInfo, every_seconds: u64, now: UnixMillis) -> bo
     let is_slow = info.refresh_error.ends_with(RefusalCode::ImportSuperseded.code());
     let allowed_seconds = if is_slow { every_seconds.max(SLOW_IMPORT_SECONDS) } else { every_seconds };
     info.age_seconds.is_some_and(|age| age < every_seconds / 2)
-        || begun.is_some_and(|at| now.since(at) / 1_000 < allowed_seconds)
+        || begun.is_some_and(|at| now.0.abs_diff(at.0) / 1_000 < allowed_seconds)
 }
 
 fn token(flag: &str) -> Result<Token, CliError> {
@@ -319,6 +319,11 @@ mod tests {
             assert_eq!(super::is_attended(&info, 3_600, now), is_skipped, "{info:?}");
         }
         assert!(!super::is_attended(&v1::SourceInfo::default(), 3_600, now));
+
+        // An import that a wrong clock dated in the future must not stop refreshes until then.
+        let at = now.after(7_200_000).rfc3339();
+        let last = Some(v1::ImportRun { result: "incomplete".into(), at, ..Default::default() });
+        assert!(!super::is_attended(&v1::SourceInfo { last, ..Default::default() }, 3_600, now));
     }
 
     #[test]

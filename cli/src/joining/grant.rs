@@ -16,11 +16,19 @@ use crate::install::keys::{RENEW_FROM, RUN_AS};
 use crate::pki::Authority;
 use crate::pki::requests::{certificates_in, key_of, text_of};
 
-/// The files of other sections that the authority hands on: the section, the key that names the file, and the name of
-/// the copy that an authority with an OS user of its own has in its folder.
-pub(crate) const COPIES: [(Kind, &str, &str); 2] = [COOKIE_KEY, REFRESH_CONTEXT];
-const COOKIE_KEY: (Kind, &str, &str) = (Kind::Portal, "cookie-key-file", "cookie.key");
-const REFRESH_CONTEXT: (Kind, &str, &str) = (Kind::Refresh, "context", "refresh-context.json");
+/// A file of another section that the authority hands on.
+#[derive(Clone, Copy)]
+pub(crate) struct SharedFile {
+    pub(crate) kind: Kind,
+    /// The section's key that names the file.
+    pub(crate) key: &'static str,
+    /// The name of the copy that an authority with an OS user of its own has in its folder.
+    pub(crate) copy: &'static str,
+}
+
+pub(crate) const COPIES: [SharedFile; 2] = [COOKIE_KEY, REFRESH_CONTEXT];
+const COOKIE_KEY: SharedFile = SharedFile { kind: Kind::Portal, key: "cookie-key-file", copy: "cookie.key" };
+const REFRESH_CONTEXT: SharedFile = SharedFile { kind: Kind::Refresh, key: "context", copy: "refresh-context.json" };
 
 const PORTAL_INHERITED: [&str; 2] = ["idle-lock", "screening-agency"];
 /// Settings that name secrets or local files, or that are safe only where the operator has arranged for them.
@@ -151,7 +159,7 @@ impl Grantor<'_> {
     }
 
     /// Reads another section's file, or else the authority's copy of it.
-    fn read(&self, (kind, key, copy): (Kind, &str, &str)) -> Result<String, CliError> {
+    fn read(&self, SharedFile { kind, key, copy }: SharedFile) -> Result<String, CliError> {
         let (original, copy) = (self.installation.path(kind, key).unwrap_or_default(), self.dir.join(copy));
         text_of(&original).or_else(|error| {
             let remedy = format!("give the authority a copy as {}", copy.display());

@@ -30,7 +30,7 @@ use crate::install::folder::{CA, CERTIFICATE, CONTEXT, KEY, REVOKED, SIGNING_KEY
 use crate::install::keys::RUN_AS;
 use crate::install::sections;
 use crate::install::site::{Addresses, PORTAL_CERTIFICATE};
-use crate::joining::grant::COPIES;
+use crate::joining::grant::{COPIES, SharedFile};
 use crate::joining::token::JoinKey;
 use crate::pki::{Authority, Order, RENEWED_DAYS};
 use crate::signing_key;
@@ -210,7 +210,7 @@ async fn create_root_key(plan: &Plan, entropy: &SystemEntropy) -> Result<(), Cli
 fn copy_for_authority(plan: &Plan) -> Result<(), CliError> {
     let user_of = |kind: Kind| plan.config.section(kind)?.text(RUN_AS);
     let Some(user) = user_of(Kind::Authority) else { return Ok(()) };
-    for (kind, key, copy) in COPIES {
+    for SharedFile { kind, key, copy } in COPIES {
         if let Some(file) = plan.config.path(kind, key).filter(|_| user_of(kind).as_ref() != Some(&user)) {
             let content = Zeroizing::new(read(&file).map_err(|error| CliError::path(&file, error))?);
             write_secret(&plan.folder.of(Kind::Authority).join(copy), content.as_slice())?;

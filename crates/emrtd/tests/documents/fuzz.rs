@@ -86,7 +86,10 @@ fn check_mutated_chips(store: TrustStore, chips: &[Chip]) {
         assert_eq!(report.result, report.reasons.first().map_or(Outcome::Valid, |worst| worst.outcome));
         assert_eq!(report.zone == ZoneMatch::Differs, !report.differing_fields.is_empty());
         if report.result == Outcome::Valid {
-            assert!(report.signature_valid && report.hashes_valid && *dg1 == chip.dg1);
+            assert!(report.signature_valid && report.hashes_valid);
+            // A reader may include the padding of the chip's file.
+            let padding = dg1.strip_prefix(chip.dg1.as_slice()).expect("a valid DG1 is the signed one");
+            assert!(padding.iter().all(|byte| matches!(byte, 0 | 0xff)), "{padding:?}");
         }
     });
 }

@@ -308,8 +308,11 @@ impl Server {
             free_ports: free_ports.into_iter().map(u32::from).collect(),
             highest_node: authority.highest_node(),
         };
-        let v1::RedeemJoinTokenResponse { node, address, site, members } =
-            self.client.redeem_join_token(request).await.map_err(cluster_error)?;
+        let redeemed = match Service::allowed_by(secret).contains(&Service::Authority) {
+            true => self.client.redeem_join_token_with_ca_key(request).await,
+            false => self.client.redeem_join_token(request).await,
+        };
+        let v1::RedeemJoinTokenResponse { node, address, site, members } = redeemed.map_err(cluster_error)?;
         let (host, _) = split_address(&address).ok_or_else(wire::unexpected)?;
         let certificate =
             authority.certify_joiner(NodeId(node), host, key, self.client.cluster_time(), &self.entropy)?;

@@ -538,16 +538,18 @@ impl Diagnosis {
         }
     }
 
-    /// Adds findings on the administrators and on the account that refreshes the lists. A caller without `user-view` is
+    /// Adds findings on the administrators and on the built-in service accounts. A caller without `user-view` is
     /// not shown these accounts, and so gets no such findings.
-    pub(crate) fn accounts(&mut self, seen: &[Seen], team: &v1::TeamResponse) {
+    pub(crate) fn accounts(&mut self, seen: &[Seen], team: &v1::TeamResponse, services: &[v1::TeamAdministrator]) {
         let now_ms = seen.iter().map(|it| it.now.told.now_ms).max().unwrap_or_default();
         let able = team.administrators.iter().filter(|it| it.lacks.is_empty()).count();
         if able < 2 && !team.administrators.is_empty() {
             let what = format!("administrators who can act: {able}; two-person changes need two");
             self.warning("few-administrators", None, what, "reinstate or renew one; see `portcullis access team show`");
         }
-        for account in team.administrators.iter().chain(&team.refresh) {
+        // A node of an earlier release lists no service accounts, and reports only the one that refreshes the lists.
+        let services = if services.is_empty() { team.refresh.as_slice() } else { services };
+        for account in team.administrators.iter().chain(services) {
             let user = &account.user;
             let what = match UnixMillis::read("renew_by", &account.renew_by) {
                 _ if !account.lacks.is_empty() => format!("{user} is blocked by {}", account.lacks.join(", ")),

@@ -199,8 +199,11 @@ fn a_missing_second_administrator_and_accounts_that_lapse_soon_are_warnings() {
     };
     let diagnose_team = |administrators: Vec<v1::TeamAdministrator>, refresh: Option<v1::TeamAdministrator>| {
         let mut diagnosis = Diagnosis::of_cluster(&healthy_cluster());
-        diagnosis
-            .accounts(&healthy_cluster().seen, &v1::TeamResponse { administrators, refresh, ..Default::default() });
+        diagnosis.accounts(
+            &healthy_cluster().seen,
+            &v1::TeamResponse { administrators, refresh, ..Default::default() },
+            &[],
+        );
         Vec::from_iter(diagnosis.findings.iter().map(|it| it.code)).join(", ")
     };
     let both = || vec![account("ann", 31), account("bob", 31)];
@@ -209,6 +212,13 @@ fn a_missing_second_administrator_and_accounts_that_lapse_soon_are_warnings() {
     assert_eq!(diagnose_team(both(), Some(account("list-refresh", 29))), "lapsing-account");
     let suspended = v1::TeamAdministrator { active: false, lacks: vec!["SUSPEND".into()], ..account("bob", 31) };
     assert_eq!(diagnose_team(vec![account("ann", 31), suspended], None), "few-administrators, lapsing-account");
+
+    let services = model::access::team::SERVICE_USERS.map(|user| account(user, 29));
+    let team = v1::TeamResponse { administrators: both(), refresh: Some(services[0].clone()), ..Default::default() };
+    let mut diagnosis = Diagnosis::of_cluster(&healthy_cluster());
+    diagnosis.accounts(&healthy_cluster().seen, &team, &services);
+    let warned = Vec::from_iter(diagnosis.findings.iter().filter_map(|it| Some(it.what.split_once(" lapses at ")?.0)));
+    assert_eq!(warned, ["cluster-controller", "list-refresh"]);
 }
 
 #[test]

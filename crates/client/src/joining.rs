@@ -43,6 +43,17 @@ impl Client {
         self.unary(self.idempotent(), message, rpc::joining::REDEEM).await
     }
 
+    /// Consumes a join token that allows the CA's key. A node of an earlier release audits it like any other token.
+    pub async fn redeem_join_token_with_ca_key(
+        &self,
+        message: v1::RedeemJoinTokenRequest,
+    ) -> Result<v1::RedeemJoinTokenResponse, ClientError> {
+        match self.unary(self.idempotent(), message.clone(), rpc::joining::REDEEM_WITH_CA_KEY).await {
+            Err(error) if error.is_unknown_call() => self.redeem_join_token(message).await,
+            answer => answer,
+        }
+    }
+
     /// Permits and audits a certificate renewal, unless the holder was removed. Called by the authority.
     pub async fn allow_renewal(&self, message: v1::AllowRenewalRequest) -> Result<(), ClientError> {
         self.unary(self.idempotent(), message, rpc::joining::ALLOW_RENEWAL).await.map(drop)

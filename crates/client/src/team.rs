@@ -15,6 +15,11 @@ impl Client {
         self.unary(self.read(), v1::ListOrphansRequest {}, rpc::team::LIST_ORPHANS).await
     }
 
+    /// The open built-in accounts that no person uses, and when each lapses.
+    pub async fn service_accounts(&self) -> Result<v1::ListServiceAccountsResponse, ClientError> {
+        self.unary(self.read(), v1::ListServiceAccountsRequest {}, rpc::team::LIST_SERVICE_ACCOUNTS).await
+    }
+
     /// Previews the changes that would follow if two national control officers were made administrators.
     pub async fn preview_delegation(
         &self,

@@ -404,3 +404,17 @@ fn losing_the_first_node_for_good_stops_no_sign_in_refresh_renewal_revocation_or
         [second, third, &fourth].iter().all(has_both).then_some(())
     });
 }
+
+#[test]
+fn the_audit_event_of_a_join_says_whether_its_token_allows_the_key_of_the_ca() {
+    let first = founded();
+    let cli = first.cli();
+    let folders = [joined(&cli, &[]), joined(&cli, &["--without", "authority"])];
+    assert_eq!(folders.each_ref().map(|it| it.dir().join("authority/ca.key").exists()), [true, false]);
+    let events = cli.run(&["audit", "search", "--kind", "administration", "--verdict", "begun"]).ok().lines();
+    let has = |event: &Value, field: &str, value: &str| {
+        event["terms"].as_array().is_some_and(|terms| terms.contains(&json!({ "field": field, "value": value })))
+    };
+    let allows = |node: &str| events.iter().find(|it| has(it, "node", node)).map(|it| has(it, "ca_key", "allowed"));
+    assert_eq!(["2", "3"].map(allows), [Some(true), Some(false)], "{events:?}");
+}

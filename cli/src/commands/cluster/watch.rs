@@ -156,11 +156,15 @@ async fn diagnose_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis,
         Some((node, _)) => node.orphaned_accounts().await.unwrap_or_default(),
         None => v1::ListOrphansResponse::default(),
     };
+    let services = match best.filter(|_| team.is_some()) {
+        Some((node, _)) => node.service_accounts().await.unwrap_or_default().accounts,
+        None => Vec::new(),
+    };
     let silent = silent.into_iter().map(|(endpoint, error)| (endpoint, error.to_string())).collect();
     let cluster = Cluster { seen, silent, placement, list_days };
     let mut diagnosis = Diagnosis::of_cluster(&cluster);
     if let Some(team) = team {
-        diagnosis.accounts(&cluster.seen, &team);
+        diagnosis.accounts(&cluster.seen, &team, &services);
     }
     diagnosis.orphans(&orphans);
     let groups = best.iter().flat_map(|(_, report)| &report.status.groups);

@@ -20,7 +20,7 @@ use crate::install::ports::Ports;
 /// The name of the account that refreshes lists (the section `[refresh]`), and of that account's role.
 pub(crate) const REFRESH_USER: &str = model::access::team::REFRESH_USER;
 /// The account of the Kubernetes controller. Like the refresh's, it gets no sign-in link.
-pub(crate) const CONTROLLER_USER: &str = "cluster-controller";
+pub(crate) const CONTROLLER_USER: &str = model::access::team::CONTROLLER_USER;
 
 /// The tolerance for dates in the future, since the local date may be a day ahead of UTC.
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

@@ -4,7 +4,7 @@ use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::people::Profile;
 use model::access::standing::standing_denials;
-use model::access::team::{REFRESH_USER, renew_by};
+use model::access::team::{REFRESH_USER, SERVICE_USERS, renew_by};
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, UserId};
@@ -33,6 +33,10 @@ rpcs! { team_server::Team for UserService, |service, admitted, call, it| {
     list_orphans as ORPHANS: Call { name: "team_list_orphans", kind: EventKind::WhoAmI, need: Need::Session },
         audit ["list" = "orphans".into()]
         => service.orphans(admitted).await;
+    list_service_accounts as SERVICE_ACCOUNTS:
+        Call { name: "team_list_service_accounts", kind: EventKind::WhoAmI, need: Need::Session },
+        audit ["list" = "service-accounts".into()]
+        => service.service_accounts(admitted).await;
 } }
 
 fn administrator_messages(
@@ -74,6 +78,25 @@ impl UserService {
         let accounts = found.iter().take(ORPHANS_MAX).map(account).collect();
         let body = message::ListOrphansResponse { accounts, total: found.len() as u32, audit: None };
         self.people.release_objects(ORPHANS, admitted, body, Vec::new()).await
+    }
+
+    async fn service_accounts(&self, admitted: &Admitted) -> Reply<message::ListServiceAccountsResponse> {
+        let mut users = Vec::new();
+        if self.sees_all_accounts(admitted) {
+            for name in SERVICE_USERS {
+                users.push(UserId::new(name)?);
+            }
+        }
+        let read = |state: State<'_>| {
+            let mut open = Vec::new();
+            for name in &users {
+                open.extend(state.0.profile(name)?.filter(|it| !it.is_closed()));
+            }
+            administrator_messages(state, open, admitted.at)
+        };
+        let accounts = self.shards.directory(admitted, read).await?;
+        let body = message::ListServiceAccountsResponse { accounts, audit: None };
+        self.people.release_objects(SERVICE_ACCOUNTS, admitted, body, Vec::new()).await
     }
 
     async fn get_team(&self, admitted: &Admitted) -> Reply<message::TeamResponse> {

@@ -87,6 +87,9 @@ rpcs! { joining_server::Joining for JoiningService, |service, admitted, call, it
     redeem as REDEEM: Call { name: "join_redeem", kind: EventKind::Administration, need: Need::Identity },
         audit ["token" = label(&it.token_sha256), "source" = it.source.clone()]
         => service.redeem_token(admitted, it).await;
+    redeem_with_ca_key: REDEEM,
+        audit ["token" = label(&it.token_sha256), "source" = it.source.clone(), "ca_key" = "allowed".into()]
+        => service.redeem_token(admitted, it).await;
     allow_renewal as RENEW: Call { name: "join_allow_renewal", kind: EventKind::Administration, need: Need::Identity },
         audit ["certificate" = it.name.clone(), "serial" = it.serial.clone()]
         => service.judge_renewal(admitted, it).await;

@@ -49,7 +49,7 @@ fn referrals(decision: &LaneDecision) -> Vec<&Crossing> {
     referred.collect()
 }
 
-/// Whether a record that cannot be decrypted fails the search for a referral's final decisions.
+/// Whether a record that cannot be decrypted fails the search for a referral or its final decisions.
 #[derive(Clone, Copy)]
 enum Unreadable {
     Fails,
@@ -63,6 +63,22 @@ impl Unreadable {
             Self::Fails => decrypted.map(Some).map_err(|error| ApiError::Internal(error.to_string())),
             Self::Skipped => Ok(decrypted.ok()),
         }
+    }
+}
+
+/// Whether an attempt met damage for the last time. `retries` counts the attempt, so an outage does not call it.
+fn gives_up(attempt: &Result<(), ApiError>, retries: impl FnOnce() -> bool) -> bool {
+    matches!(attempt, Err(ApiError::Internal(_))) && !retries()
+}
+
+/// The result of the last attempt, in which damage no longer keeps the decision in the backlog.
+fn tolerate_damage(leaf: u64, attempt: Result<(), ApiError>) -> Result<(), ApiError> {
+    match attempt {
+        Err(ApiError::Internal(reason)) => {
+            tracing::warn!(leaf, reason, "a final decision is stored, but not entered in its referral");
+            Ok(())
+        }
+        other => other,
     }
 }
 
@@ -112,7 +128,9 @@ impl IslandService {
             let delivered = match created {
                 Ok(None) => continue,
                 Ok(Some((pending, None))) if self.waits_for_a_group(&pending)? => continue,
-                Ok(Some((pending, None))) => self.conclude_decided(node, &pending).await.map(|()| (pending, None)),
+                Ok(Some((pending, None))) => Box::pin(self.settle_final_decisions(audit, leaf, node, &pending, gaps))
+                    .await
+                    .map(|()| (pending, None)),
                 Ok(Some(refused)) => Ok(refused),
                 Err(error) => Err(error),
             };
@@ -202,18 +220,10 @@ impl IslandService {
         gaps: &mut Gaps,
     ) -> Result<(), ApiError> {
         let result = Box::pin(self.apply_earlier_final_decisions(node, pending, Unreadable::Fails)).await;
-        if !matches!(result, Err(ApiError::Internal(_)))
-            || gaps.retries(log.id(), leaf, "a referral cannot be checked for a final decision")
-        {
+        if !gives_up(&result, || gaps.retries(log.id(), leaf, "a referral cannot be checked for a final decision")) {
             return result;
         }
-        match Box::pin(self.apply_earlier_final_decisions(node, pending, Unreadable::Skipped)).await {
-            Err(ApiError::Internal(reason)) => {
-                tracing::warn!(leaf, reason, "a final decision is stored, but not entered in its referral");
-                Ok(())
-            }
-            other => other,
-        }
+        tolerate_damage(leaf, Box::pin(self.apply_earlier_final_decisions(node, pending, Unreadable::Skipped)).await)
     }
 
     /// Applies to a referral any final decisions that were delivered before it. Delivering either one writes its own
@@ -248,13 +258,30 @@ impl IslandService {
         for (decided, crossings) in finals {
             let header = EventHeader { user: decided.by.to_string(), ..pending.header.clone() };
             let decision = LaneDecision { crossings, cases: cases.clone(), content: pending.decision.content }.into();
-            self.conclude_decided(node, &Pending { header, decided, epoch: None, decision }).await?;
+            self.conclude_decided(node, &Pending { header, decided, epoch: None, decision }, unreadable).await?;
         }
         Ok(())
     }
 
+    /// Concludes the referrals that a decision ends. An outage is awaited without limit. After too many attempts at a
+    /// damaged case, it concludes those that it can read and raises an alarm.
+    async fn settle_final_decisions(
+        &self,
+        log: &Group,
+        leaf: u64,
+        node: &Caller,
+        pending: &Pending,
+        gaps: &mut Gaps,
+    ) -> Result<(), ApiError> {
+        let result = Box::pin(self.conclude_decided(node, pending, Unreadable::Fails)).await;
+        if !gives_up(&result, || gaps.retries(log.id(), leaf, "a final decision cannot be entered in its referral")) {
+            return result;
+        }
+        tolerate_damage(leaf, Box::pin(self.conclude_decided(node, pending, Unreadable::Skipped)).await)
+    }
+
     /// Enters each final decision in the inspection that it ends.
-    async fn conclude_decided(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
+    async fn conclude_decided(&self, node: &Caller, pending: &Pending, unreadable: Unreadable) -> Result<(), ApiError> {
         for decided @ (id, crossing) in &pending.decision.crossings {
             if crossing.lane != LANE {
                 continue;
@@ -264,7 +291,7 @@ impl IslandService {
                 (self.records.case_token(&CaseKey::encounter(crossing.encounter)), Vec::new());
             for row in self.store.timeline(&[token], None, PAGE_MAX).await? {
                 let Some(record) = self.store.get(row.dataset, row.id).await? else { continue };
-                let file: CaseFile = self.records.decrypt_as(&record)?;
+                let Some(file) = unreadable.handle(self.records.decrypt_as::<CaseFile>(&record))? else { continue };
                 if let Details::Secondary(referral) = &file.case.details
                     && record.header.owner.as_str() == pending.header.agency
                     && row.at <= pending.decided.at
@@ -326,6 +353,19 @@ mod tests {
     use node_core::services::shards::reach::out_of_reach;
 
     use super::*;
+
+    #[test]
+    fn damage_is_retried_a_limited_number_of_times_and_an_outage_without_limit() {
+        let (damage, outage) = (Err(ApiError::Internal("damaged".into())), Err(out_of_reach(GroupId::Directory)));
+        let mut gaps = Gaps::default();
+        let mut is_last =
+            |attempt: &Result<(), ApiError>| gives_up(attempt, || gaps.retries(GroupId::Audit(0), 7, "damaged"));
+        assert!(!(0..10_000).any(|_| is_last(&outage)));
+        assert!(!is_last(&damage), "an outage uses no attempt");
+        assert!((0..10_000).any(|_| is_last(&damage)));
+        assert!(!is_last(&outage) && !is_last(&Ok(())));
+        assert!(tolerate_damage(7, damage).is_ok() && tolerate_damage(7, outage).is_err());
+    }
 
     #[test]
     fn an_unreadable_record_counts_as_damage_and_is_then_skipped_alone() {

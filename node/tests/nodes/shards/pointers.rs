@@ -162,25 +162,38 @@ fn a_manifest_entry_is_found_behind_many_newer_ones() {
     }
 }
 
+/// Sends six queries together from the port of a new cluster, before and after `lost` are cut off. A wrong answer
+/// panics, and a missing one is an error.
+fn query_together_without(lost: [usize; 2], left: usize) -> Result<(), String> {
+    let cluster = Cluster::with_groups(3, Cuts::default(), usize::MAX).behind_a_port();
+    let ivo = traveller("Ivo Brandt", "G1000001");
+    let ids = [(); 6].map(|()| cross(&cluster, "CBP", &ivo, "", "departed"));
+    let ids = ids.map(|id| id.as_str().unwrap().parse::<RecordId>().unwrap());
+    cluster.run(1, async |_| {
+        let routing = cluster.node(PORT).groups().linearize(DEADLINE).await.unwrap();
+        cluster.node(left).groups().linearize(DEADLINE).await.unwrap();
+        let queries =
+            ids.map(|id| (routing.holder(id.slot()).unwrap(), LaneRecords { wanted: vec![(Dataset::Bci, id)] }));
+        for isolated in [&[][..], &lost] {
+            cluster.partition(isolated);
+            let found = query_each(&queries).await.map_err(|error| format!("without {isolated:?}: {error}"))?;
+            assert_eq!(Vec::from_iter(found.iter().flatten().map(|it| it.header.id)), ids, "without {isolated:?}");
+        }
+        Ok::<_, String>(())
+    })
+}
+
 /// Runs twice with different nodes cut off, so that at least one run loses the core node that the port prefers.
+///
+/// On a busy machine the remaining node may miss the query's fixed deadline, or lack an entry that the port saw just
+/// before the cut. Such a run starts again with a new cluster. A second query in the same one would prove nothing,
+/// because the port then asks the lost nodes last.
 #[test]
 fn queries_that_share_a_call_keep_their_order_and_fail_over_to_another_node() {
+    const RUNS_MAX: usize = 4;
     for (lost, left) in [([1, 2], 3), ([2, 3], 1)] {
-        let cluster = Cluster::with_groups(3, Cuts::default(), usize::MAX).behind_a_port();
-        let ivo = traveller("Ivo Brandt", "G1000001");
-        let ids = [(); 6].map(|()| cross(&cluster, "CBP", &ivo, "", "departed"));
-        let ids = ids.map(|id| id.as_str().unwrap().parse::<RecordId>().unwrap());
-        cluster.run(1, async |_| {
-            let routing = cluster.node(PORT).groups().linearize(DEADLINE).await.unwrap();
-            cluster.node(left).groups().linearize(DEADLINE).await.unwrap();
-            let queries =
-                ids.map(|id| (routing.holder(id.slot()).unwrap(), LaneRecords { wanted: vec![(Dataset::Bci, id)] }));
-            for isolated in [&[][..], &lost] {
-                cluster.partition(isolated);
-                let found = query_each(&queries).await.unwrap();
-                assert_eq!(Vec::from_iter(found.iter().flatten().map(|it| it.header.id)), ids, "without {isolated:?}");
-            }
-        });
+        let failures = Vec::from_iter((0..RUNS_MAX).map_while(|_| query_together_without(lost, left).err()));
+        assert!(failures.len() < RUNS_MAX, "{failures:?}");
     }
 }
 

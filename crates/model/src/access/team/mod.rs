@@ -19,6 +19,14 @@ use crate::records::record::{Dataset, Stamp};
 /// The account under which an installation imports lists unattended.
 pub const REFRESH_USER: &str = "list-refresh";
 
+/// The account under which the Kubernetes controller manages nodes and renews certificates.
+#[doc(hidden)]
+pub const CONTROLLER_USER: &str = "cluster-controller";
+
+/// The built-in accounts that no person signs in to. They lapse like any other, so `status` warns ahead.
+#[doc(hidden)]
+pub const SERVICE_USERS: [&str; 2] = [REFRESH_USER, CONTROLLER_USER];
+
 /// What nodes tell the holder of a closed account.
 pub const CLOSED: &str = "this account is closed for good; use another";
 

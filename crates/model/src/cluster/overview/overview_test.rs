@@ -64,7 +64,7 @@ fn a_dead_node_leaves_its_groups_under_replicated_and_other_zones_critical() {
     assert_eq!((overview.state(), codes(&overview)), (State::Degraded, vec!["under-replicated", "node-down"]));
     assert_eq!((overview.tolerates(), overview.limiting_groups()), (Some(0), vec![RECORDS]));
     assert_eq!(overview.problems[0].text, "Under-replicated: directory, records-0");
-    assert!(overview.problems[1].next_step.contains("placement apply --remove"), "{overview:?}");
+    assert!(overview.problems[1].next_step.contains("`portcullis node drain NODE`"), "{overview:?}");
     assert_eq!(Vec::from_iter(&overview.critical_zones), ["east/b", "west/a"]);
     assert_eq!(overview.oldest_backup(), Some((RECORDS, 3_000)));
 }

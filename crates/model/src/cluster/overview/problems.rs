@@ -201,11 +201,9 @@ fn nodes(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
         let nodes = observed.nodes.iter().filter(|(_, node)| node.state == state);
         Vec::from_iter(nodes.filter(|(id, node)| core.is_none_or(|core| core == is_core(id, node))).map(|(id, _)| *id))
     };
-    let remove = "If one is lost for good, run `portcullis cluster placement apply --remove NODE`";
     let then = match overview.tolerates() {
-        None => "Remove none until every group has a quorum".to_string(),
-        Some(_) if observed.is_sharded => remove.to_string(),
-        Some(_) => format!("{remove}, with `--add ADDRESS` for its replacement"),
+        None => "Remove none until every group has a quorum",
+        Some(_) => "If one is lost for good, add a replacement, then run `portcullis node drain NODE`",
     };
     [
         Problem::of_nodes(

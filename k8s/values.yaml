@@ -71,6 +71,7 @@ lanes:
 s3:
   enabled: false
   cidrs: []
+  port: 443
 
 # An outside CA: the secret with ca.pem, revoked.pem, and NAME.pem and NAME.key for each node-ID and user-ADMINISTRATOR,
 # user-cluster-controller, user-list-refresh, portal-main and portal-gateway. Replace its content to renew them.

@@ -1,5 +1,5 @@
 # Backups and the audit archive in S3, for every node but the ports. The secret `s3` holds BUCKET, SECOND_BUCKET and the AWS_* variables.
-# The image has no CA certificates, so the config map `s3-ca` supplies `ca-certificates.crt`.
+# `ca-certificates.crt` in the config map `s3-ca` replaces the image's public CAs.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [network-policy.yaml]

@@ -34,6 +34,7 @@
 {{- if .Values.s3.enabled -}}
   {{- $policy := .Files.Get "s3/network-policy.yaml" | fromYaml -}}
   {{- $_ := set (first $policy.spec.egress) "to" (include "portcullis.peers" .Values.s3.cidrs | fromJsonArray) -}}
+  {{- with .Values.s3.port }}{{ $_ := set (first $policy.spec.egress) "ports" (list (dict "port" (int .))) }}{{ end -}}
   {{- $objects = append $objects $policy -}}
 {{- end -}}
 

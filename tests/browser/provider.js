@@ -40,11 +40,11 @@ function configuration(secret, handle) {
  * Starts the provider; `file` is its providers file. `next` changes the next sign-in only: `age` backdates the login by
  * seconds, `acr` replaces its class, `query` overrides parameters of the request, and `token` rewrites the ID token.
  * `groups` becomes a claim of the token. The file also names the stand-ins `entra` and `loginGov`.
+ * Given a `server` that is about to listen, and its `url`, the provider is there instead of on loopback.
  */
-export async function startProvider() {
-  const server = createServer().listen(0, "127.0.0.1");
+export async function startProvider({ server = createServer().listen(0, "127.0.0.1"), url } = {}) {
   await once(server, "listening");
-  const [issuer, secret] = [`http://localhost:${server.address().port}`, randomUUID()];
+  const [issuer, secret] = [url ?? `http://localhost:${server.address().port}`, randomUUID()];
   const dir = mkdtempSync(join(tmpdir(), "pcb-"));
   const entry = { name: "Agency SSO", issuer, client_id: "portal", agency: "CBP", acr: ["phr"], client_secret_file: "secret" };
   const [entra, loginGov] = [await startEntra(dir), await startLoginGov(dir)];

@@ -1,7 +1,9 @@
 """Looks at the installed cluster from outside the guide: its pods, and what the command line says."""
 
+import base64
 import contextlib
 import json
+import subprocess
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,6 +14,7 @@ from ..desk import expect
 from ..isolation import add_host
 from .lanes import SERVICE, connect
 from .machine import kubectl
+from .openssl import serial_of
 
 SECONDS_MAX = 900
 NODES = "--selector=app.kubernetes.io/component=node"
@@ -19,6 +22,19 @@ NODES = "--selector=app.kubernetes.io/component=node"
 
 def in_namespace(*words: str) -> str:
     return kubectl("--namespace=portcullis", *words)
+
+
+def stored(namespace: str, secret: str, file: str) -> str:
+    found = json.loads(kubectl("get", f"--namespace={namespace}", f"secret/{secret}", "--output=json"))
+    return base64.b64decode(found["data"][file]).decode()
+
+
+def served_serial(node: int) -> str:
+    """Of the certificate that the node shows to a new connection."""
+    address = in_namespace("get", f"pod/node-{node}-0", "--output=jsonpath={.status.podIP}")
+    # It fails after the node has shown its certificate, since it has none of its own.
+    command = ["openssl", "s_client", "-connect", f"{address}:7000"]
+    return serial_of(subprocess.run(command, input="", capture_output=True, text=True).stdout)
 
 
 def node_pods() -> dict[str, bool]:
@@ -68,6 +84,14 @@ class Operator:
     def ask(self, *words: str) -> Any:
         command = ["portcullis", f"--context={self.context}", "--output=json", *words]
         return json.loads(eventually(lambda: run(*command)).splitlines()[-1])
+
+    def is_revoked(self, ids: list[int]) -> None:
+        """A call fails, and each of these nodes has refused a revoked certificate."""
+        done = subprocess.run(["portcullis", f"--context={self.context}", "node", "list"], capture_output=True)
+        expect(done.returncode, "a revoked certificate is accepted")
+        for node in ids:
+            log = in_namespace("logs", f"node-{node}-0", "--container=node")
+            expect("certificate: Revoked" in log, f"node {node} has refused no revoked certificate")
 
     def back_up_first_node(self) -> None:
         """`backup now` reaches only the nodes of its context, and the service would lead to any of them."""

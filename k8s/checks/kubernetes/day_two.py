@@ -61,12 +61,12 @@ class DayTwo:
             self.guide.set_values(self.guide.example("Add a node"))
             self.guide.follow("Add a node")
 
-    def restore(self, signers: dict[str, str]) -> None:
+    def restore(self, instead: dict[str, str]) -> None:
         with self.step("restore a backup", [11, 12, 13]), self.lanes.no_crossings():
             self.operator.back_up_first_node()
             with self.lanes.outage():
                 self.guide.set_values(self.guide.example("Restore"))
-                self.guide.follow("Restore", signers)
+                self.guide.follow("Restore", instead)
 
     def run(self, image: Path, signers: dict[str, str]) -> str:
         """`signers` has the contexts to use in place of those that the guide names."""

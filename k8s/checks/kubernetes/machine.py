@@ -41,6 +41,20 @@ def load_image(archive: Path, name: str) -> None:
         run("ctr", "--namespace=k8s.io", "images", "tag", "--force", packed, name)
 
 
+def pack_image(root: Path, name: str, entrypoint: list[str]) -> Path:
+    """Makes an image of a folder, and returns its archive, which is beside that folder."""
+    folder = root.parent
+    run("tar", "-cf", folder / "layer.tar", ".", cwd=root)
+    layer = "sha256:" + hashlib.sha256((folder / "layer.tar").read_bytes()).hexdigest()
+    platform = {"os": "linux", "architecture": run("dpkg", "--print-architecture").strip()}
+    content = {"config": {"Entrypoint": entrypoint}, "rootfs": {"type": "layers", "diff_ids": [layer]}}
+    (folder / "image.json").write_text(json.dumps(platform | content))
+    manifest = {"Config": "image.json", "RepoTags": [name], "Layers": ["layer.tar"]}
+    (folder / "manifest.json").write_text(json.dumps([manifest]))
+    run("tar", "-cf", "image.tar", "manifest.json", "image.json", "layer.tar", cwd=folder)
+    return folder / "image.tar"
+
+
 class Machine:
     def __init__(self, work: Path) -> None:
         self.work, self.folder, self.logs = work, work / "kubernetes", work / "logs"
@@ -92,17 +106,10 @@ class Machine:
     def sandbox_image(self) -> Path:
         """The image whose process holds a pod's namespaces."""
         source = self.write("sandbox/wait.c", "#include <unistd.h>\nint main(void) { return pause(); }\n")
-        folder = source.parent
-        run("gcc", "-static", "-o", folder / "wait", source)
-        run("tar", "-cf", "layer.tar", "wait", cwd=folder)
-        layer = "sha256:" + hashlib.sha256((folder / "layer.tar").read_bytes()).hexdigest()
-        platform = {"os": "linux", "architecture": run("dpkg", "--print-architecture").strip()}
-        content = {"config": {"Entrypoint": ["/wait"]}, "rootfs": {"type": "layers", "diff_ids": [layer]}}
-        self.write("sandbox/image.json", platform | content)
-        manifest = {"Config": "image.json", "RepoTags": [SANDBOX_IMAGE], "Layers": ["layer.tar"]}
-        self.write("sandbox/manifest.json", [manifest])
-        run("tar", "-cf", "image.tar", "manifest.json", "image.json", "layer.tar", cwd=folder)
-        return folder / "image.tar"
+        root = source.with_name("root")
+        root.mkdir()
+        run("gcc", "-static", "-o", root / "wait", source)
+        return pack_image(root, SANDBOX_IMAGE, ["/wait"])
 
     def start_control_plane(self) -> None:
         # Without a version, kubeadm asks the internet for one.
@@ -164,6 +171,8 @@ class Machine:
         unchanged = {f"conntrack_{name}": 0 for name in tracking}
         self.daemon("kube-proxy", kubeconfig=self.config, oom_score_adj=0, **unchanged)
         zone = f".:53 {{\nbind {ADDRESS}\nkubernetes cluster.local in-addr.arpa {{\nkubeconfig {self.config}\n}}\n}}\n"
+        # The names of stand-ins, from /etc/hosts.
+        zone += f"example:53 {{\nbind {ADDRESS}\nhosts\n}}\n"
         self.daemon("coredns", conf=self.write("Corefile", zone))
 
     def offer_volumes(self) -> None:

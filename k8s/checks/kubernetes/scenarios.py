@@ -1,12 +1,13 @@
 """Each scenario begins with an empty Kubernetes, and returns what it has shown."""
 
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
 from ..common import K8S, ROOT
 from ..desk import OFAC, Desk, blocks, expect, find, record_crossing, step
-from . import released
+from . import released, renewal, values
 from .cluster import Operator, restarted_in_turn
 from .day_two import DayTwo
 from .guide import PAGE, Guide, settings
@@ -89,4 +90,10 @@ def upgrade(inputs: Inputs) -> str:
     return day_two.run(inputs.image, signers)
 
 
-SCENARIOS = {"install": install, "upgrade": upgrade, "empty": empty}
+SCENARIOS: dict[str, Callable[[Inputs], str]] = {
+    "install": install,
+    "upgrade": upgrade,
+    "values": lambda inputs: values.check(prepared(Desk(inputs.work), inputs.image)),
+    "renewal": lambda inputs: renewal.check(prepared(Desk(inputs.work), inputs.image)),
+    "empty": empty,
+}

@@ -11,6 +11,7 @@ use channel::{Files, Secured, Settings, root_key};
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Args, CommandFactory, FromArgMatches};
+use model::base::ids::PortId;
 use portcullis_node::audit::archive::are_one_place;
 use portcullis_node::config::{Arguments, Config};
 use portcullis_node::env::{Env, Network, SystemClock, Tcp};
@@ -110,6 +111,9 @@ struct Flags {
     #[arg(default_value_t = Options::default().journal_bytes >> 20)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=1_048_576))]
     journal_mib: u64,
+    /// Another port whose lanes use this node; in a sharded cluster, the node keeps that port's sessions ready for an outage (repeatable)
+    #[arg(long, value_name = "CODE", value_parser = |code: &str| PortId::new(code).map_err(|error| error.reason))]
+    serves_port: Vec<PortId>,
 }
 
 impl Flags {
@@ -128,6 +132,7 @@ impl Flags {
         options.repair_after = Duration::from_secs(self.repair_after_seconds);
         options.split_above = self.split_above_mib << 20;
         options.journal_bytes = self.journal_mib << 20;
+        options.served_ports.clone_from(&self.serves_port);
         Ok(options)
     }
 }

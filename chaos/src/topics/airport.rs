@@ -1,6 +1,6 @@
 //! A large airport: two nodes serve one port. They lose their link together, and then the first loses power. The port's
 //! supervisor works a lane that knows both (`workload/port.rs`), and refuses travellers at the first node who then come
-//! to the second.
+//! to the second. In some worlds the two nodes cannot reach each other either.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use client::v1;
 use model::screening::verdict::Flag;
 
-use super::{Topic, ports};
+use super::{Bug, Topic, ports};
 use crate::disk::Left;
 use crate::family::Family;
 use crate::fault::{Fault, Kind};
@@ -33,14 +33,15 @@ const RETURNS_AFTER: Duration = Duration::from_millis(1_500);
 
 const WENT_ON: &str = "airport: a decision was recorded without the link and one node";
 const RETRIED: &str = "airport: both nodes recorded one decision";
+const COPIED: &str = "airport: a refusal at the other node was shown at the lane";
 const FOUND_LATER: &str = "airport: a refusal at the other node was a late hit";
 
 pub const TOPIC: Topic = Topic {
     name: "airport",
     fits: |world| world.family == Family::Standard && world.seed >= FIRST_SEED && (ports::TOPIC.fits)(world),
     draw,
-    marks: &[WENT_ON, RETRIED, FOUND_LATER],
-    bugs: &[],
+    marks: &[WENT_ON, RETRIED, COPIED, FOUND_LATER],
+    bugs: &[Bug { name: "decisions-not-copied", aims: &["Airport"] }],
 };
 
 /// Whether a world has this topic.
@@ -66,11 +67,15 @@ fn draw(world: &mut World, rng: &mut Rng) {
         kind => !nodes.iter().any(|node| kind.affects_node(*node)),
     });
     let (at_ms, for_ms) = (world.settle_ms + rng.between(9_000, 10_000), 14_000);
+    let apart = Kind::Partition { a: first, b: nodes[1], for_ms };
     world.faults.push(Fault { at_ms, kind: Kind::Split { nodes, for_ms } });
     // The node returns together with the link, or after the other node's answers have been rescreened.
     let down_ms = if rng.percent(40) { rng.between(4_500, 5_500) } else { 10_000 };
     let left = *rng.pick(&[Left::Nothing, Left::Part, Left::Torn]).unwrap_or(&Left::Nothing);
     world.faults.push(Fault { at_ms: at_ms + 9_000, kind: Kind::Crash { node: first, left, down_ms, silent: true } });
+    if rng.percent(35) {
+        world.faults.push(Fault { at_ms, kind: apart });
+    }
 }
 
 /// When the port is known to be offline, and when its first node fails. None if the minimiser has removed a fault.
@@ -143,8 +148,9 @@ async fn inspect((node, lane): &(u64, Actor), traveller: &v1::Traveller) -> Opti
     encounter
 }
 
-/// Airport: every call of the lane that knows both nodes succeeds during the outage. A refusal that a later inspection
-/// did not show becomes a late hit, once. The oracle Encounters checks that each decision is stored once.
+/// Airport: every call of the lane that knows both nodes succeeds during the outage. While the nodes reach each
+/// other, a refusal at one is shown at the other. One that a later inspection did not show becomes a late hit, once.
+/// The oracle Encounters checks that each decision is stored once.
 pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
     if !is_in(&case.run.world) {
         return Vec::new();
@@ -182,12 +188,20 @@ fn failed_calls(case: &Case<'_>) -> Vec<(u64, String)> {
 
 fn missed_refusals(case: &Case<'_>) -> Vec<(u64, String)> {
     let (code, mut refused, mut found) = (Flag::RecentRefusal.code(), BTreeSet::new(), Vec::new());
+    let (world, mut copied) = (&case.run.world, BTreeSet::new());
+    let is_of_port = |node: &u64| nodes(world).contains(node);
+    let are_apart = (world.faults.iter())
+        .any(|fault| matches!(&fault.kind, Kind::Partition { a, b, .. } if is_of_port(a) && is_of_port(b)));
+    let fails_ms = outage(world).filter(|_| !are_apart).map_or(0, |(_, fails_ms)| fails_ms);
     for (number, operation) in case.operations.iter().enumerate().filter(|(_, it)| it.user == PORT_CHIEF) {
         match (&operation.call, operation.answer()) {
             (Call::Dispose { message, .. }, Some(_)) if message.lane == LANE => {
                 for traveller in message.travellers.iter().filter_map(|it| it.traveller.as_ref()) {
                     if !refused.insert(&traveller.document) {
                         case.run.trace.mark(RETRIED);
+                    }
+                    if operation.ended.as_ref().is_some_and(|(_, ended_ms, _)| *ended_ms < fails_ms) {
+                        copied.insert(&traveller.document);
                     }
                 }
             }
@@ -198,6 +212,13 @@ fn missed_refusals(case: &Case<'_>) -> Vec<(u64, String)> {
                     continue;
                 };
                 let was_shown = answer.verdict.iter().flat_map(|it| &it.reasons).any(|reason| reason == code);
+                if message.travellers.iter().any(|it| copied.contains(&it.document)) {
+                    case.run.trace.mark(COPIED);
+                    if !was_shown {
+                        found
+                            .push((operation.begun_ms, format!("inspection {number} missed the other node's refusal")));
+                    }
+                }
                 let of_log = case.evidence.events().filter(|it| it.group == event.group);
                 let late = of_log.filter_map(|it| it.payload.late.as_ref()).filter(|it| it.answer == event.leaf.index);
                 let times = late.flat_map(|it| &it.documents).filter(|(_, finding)| finding == code).count();

@@ -66,7 +66,7 @@ const NODE: [(Type, &str); 7] = [
         "data-dir key-file key-service founding-file backup-dir tls-certificate tls-key tls-ca witnesses witness-ca \
          oidc-providers archive archive-copy restore",
     ),
-    (Type::Texts, "card-policy"),
+    (Type::Texts, "card-policy serves-port"),
     (Type::Paths, "spool-dir tls-crl restore-from"),
 ];
 

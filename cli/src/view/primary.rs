@@ -257,7 +257,7 @@ impl Inspection {
         let offline = AsOf::warning(&self.as_of);
         text.push_str(&offline);
         if !offline.is_empty() {
-            text.push_str("Refusals and referrals on other nodes are not checked.\n");
+            text.push_str("Refusals and referrals on unreachable nodes are not checked.\n");
         }
         self.unchecked.iter().for_each(|what| text.push_str(&wrapped(0, &format!("Not checked: {what}"))));
         for (index, traveller) in self.travellers.iter().enumerate() {

@@ -1,6 +1,6 @@
 //! Serves the queries and mirrors of other nodes.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use model::audit::archive::{Segment, SegmentRows};
@@ -11,13 +11,14 @@ use model::records::record::StoredRecord;
 use model::records::travel_document::{DocumentStatus, TravelDocument};
 use model::storage::StorageError;
 use raft::machine::State;
-use raft::remote::{Handler, Host, IndexStep};
+use raft::remote::{CopyOutcome, DecisionCopies, Handler, Host, IndexStep};
 
 use node_core::audit::archive::Objects;
+use node_core::audit::island::Island;
 use node_core::cluster::scale::Replicas;
 use node_core::records::Records;
 use node_core::runtime::env::{BoxFuture, Work};
-use node_core::services::take_back;
+use node_core::services::{offline, take_back};
 use node_records::RecordIndexes;
 
 /// Every query that a peer may send.
@@ -53,6 +54,8 @@ pub(super) struct PeerHost {
     pub replicas: Replicas,
     pub indexes: RecordIndexes,
     pub work: Work,
+    /// Set once the spools are open, if the node has any.
+    pub island: Arc<OnceLock<Island>>,
     pub offers: take_back::Receiver,
 }
 
@@ -76,6 +79,15 @@ impl Host for PeerHost {
 
     fn take_back(&self, from: NodeId, offer: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>> {
         Box::pin(async move { self.offers.take(from, &offer).await.map_err(|error| error.as_cause()) })
+    }
+
+    fn store_decision_copies(&self, from: NodeId, copies: DecisionCopies) -> BoxFuture<'_, CopyOutcome> {
+        Box::pin(async move {
+            match self.island.get() {
+                Some(island) => offline::store_copies(island, &self.records, from, copies).await,
+                None => CopyOutcome::OtherPort,
+            }
+        })
     }
 
     fn segment(&self, group: GroupId, segment: &Segment) -> Result<Arc<SegmentRows>, StorageError> {

@@ -176,12 +176,14 @@ impl Node {
         });
         let replicas = Replicas::default();
         let indexes = RecordIndexes::new(groups.clone(), records.clone(), env.tables.clone());
+        let island_of_host = Arc::new(OnceLock::new());
         let host: Arc<dyn Host> = Arc::new(PeerHost {
             archive: archive.clone(),
             replicas: replicas.clone(),
             indexes: indexes.clone(),
             records: records.clone(),
             work: env.work,
+            island: island_of_host.clone(),
             offers: take_back::Receiver {
                 groups: groups.clone(),
                 records: records.clone(),
@@ -222,7 +224,7 @@ impl Node {
         };
         tasks.spawn(seen.keep(directory.clone(), stopping.clone()).boxed());
         if let Some(authority) = authority.clone().filter(|_| config.port != NO_PORT || !env.spools.is_empty()) {
-            tasks.spawn(authority.keep_remote_sessions(stopping.clone()).boxed());
+            tasks.spawn(authority.keep_remote_sessions(options.served_ports.clone(), stopping.clone()).boxed());
         }
         let (entropy, steps) = (env.entropy.clone(), env.steps.clone());
         let home = (groups.clone(), config.region.clone());
@@ -285,7 +287,8 @@ impl Node {
             tasks.spawn(port_island.clone().keep_seeking_successor(join.clone(), stopping.clone()).boxed());
             tasks.spawn(port_island.clone().keep_monitoring(stopping.clone()).boxed());
             tasks.spawn(port_island.clone().keep_drilling(stopping.clone()).boxed());
-            island = Some(port_island);
+            tasks.spawn(port_island.clone().keep_copying(stopping.clone()).boxed());
+            island = Some(island_of_host.get_or_init(|| port_island).clone());
         }
         if config.port != NO_PORT || island.is_some() {
             let (groups, records, island, port) =

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::id_token::TokenVerifier;
+use model::base::ids::PortId;
 use node_core::audit::archive;
 use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
@@ -51,6 +52,8 @@ pub struct Options {
     pub split_above: u64,
     /// The most bytes of recent changes that a core node keeps on disk per group, for mirrors that were away.
     pub journal_bytes: u64,
+    /// The other ports whose lanes use this port node. It keeps their sessions ready for an outage.
+    pub served_ports: Vec<PortId>,
     /// For tests: a cluster keeps pointers, which tell a lane which groups to ask, only if it has more records groups
     /// than this.
     #[doc(hidden)]
@@ -92,6 +95,7 @@ impl Default for Options {
             balance_after: None,
             split_above: 64 << 30,
             journal_bytes: 256 << 20,
+            served_ports: Vec::new(),
             groups_without_pointers: GROUPS_WITHOUT_POINTERS,
             record_index_delay: Duration::from_secs(15),
             runs_self_test: true,

@@ -258,8 +258,8 @@ impl Router {
         change(&mut self.0.presence.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// Disconnects the node for a drill, or reconnects it. While it is disconnected, only describe calls pass in either
-    /// direction.
+    /// Disconnects the node for a drill, or reconnects it. While it is disconnected, only describe calls and the copies
+    /// of decisions within a port pass, in either direction.
     pub fn cut_off(&self, cut_off: bool) {
         self.0.cut_off.store(cut_off, Ordering::Relaxed);
     }
@@ -574,7 +574,9 @@ impl Router {
         body: call::Body,
         expected: fn(reply::Body) -> Option<T>,
     ) -> Result<T, tonic::Status> {
-        self.refuse_cut_off()?;
+        if name != crate::remote::DECISION_COPIES {
+            self.refuse_cut_off()?;
+        }
         let is_bulk = matches!(&body, call::Body::Shard(request) if request.is_bulk);
         let is_direct = !is_bulk && self.0.is_direct.load(Ordering::Relaxed);
         let (number, pipe) = self.peer(address, node, |open| open.pipe(is_bulk, is_direct))?;

@@ -51,11 +51,16 @@ impl PeerService {
         Self { groups }
     }
 
-    /// The target group and the sender of a message, if it is addressed to this cluster and node.
+    /// Like [`Self::check_route`], but refuses all messages during a drill.
     fn addressed(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
+        self.groups.router().refuse_cut_off()?;
+        self.check_route(remote, route)
+    }
+
+    /// The target group and the sender of a message, if it is addressed to this cluster and node.
+    fn check_route(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
         let route = route.ok_or_else(|| Status::invalid_argument("route: is missing"))?;
         let router = self.groups.router();
-        router.refuse_cut_off()?;
         let cluster = <[u8; 16]>::try_from(route.cluster.as_ref()).ok().map(ClusterId);
         if cluster != Some(router.cluster()) {
             let theirs = cluster.map_or("none".to_string(), |cluster| cluster.to_string());
@@ -340,10 +345,14 @@ impl PeerService {
         if [upload::UPLOAD, upload::OFFER].contains(&request.name.as_str()) {
             return Box::pin(self.on_upload(remote, request)).await;
         }
-        let (group, from) = self.admit(remote, request.route.as_ref())?;
+        let (group, from) = match request.name.as_str() {
+            crate::remote::DECISION_COPIES => self.check_route(remote, request.route.as_ref())?,
+            _ => self.admit(remote, request.route.as_ref())?,
+        };
         self.require_in_cluster(from)?;
         self.groups.router().incarnations().require_heard(from)?;
         let answer = match request.name.as_str() {
+            crate::remote::DECISION_COPIES => Box::pin(group.answer_decision_copies(from, &request.body)).await,
             crate::group::RECOVERY => Box::pin(group.answer_recovery(request.body.to_vec())).await,
             _ if group.is_superseded() => Err(group.unavailable("this node's copy is from before its recovery")),
             crate::mirror::PULL => Box::pin(group.answer_pull(&request.body)).await,

@@ -13,7 +13,7 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
-use super::Host;
+use super::{DECISION_COPIES, Host};
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::mirror::{CHECKED_PULL, PULL, STATION_PULL};
@@ -92,7 +92,11 @@ impl Group {
         let (route, deadline) = (Some(router.route(self.id(), peer.0)), deadline + router.connect_allowance(&peer));
         let request = call::Body::Shard(peer::ShardRequest { route, name: name.into(), body, is_bulk });
         let expected = |body| if let reply::Body::Shard(reply) = body { Some(reply) } else { None };
-        let label = if matches!(name, PULL | CHECKED_PULL | STATION_PULL) { PULL } else { "query" };
+        let label = match name {
+            PULL | CHECKED_PULL | STATION_PULL => PULL,
+            DECISION_COPIES => DECISION_COPIES,
+            _ => "query",
+        };
         let reply = router.call_piped(label, (&peer.1, Some(peer.0)), deadline, request, expected).await;
         self.suspect(peer.0, reply.is_err());
         let reply = reply.map_err(|status| self.unavailable(status.message()))?;

@@ -7,6 +7,7 @@ mod call;
 mod checks;
 mod clocks;
 mod coverage;
+mod decision_copies;
 mod index_rows;
 mod inventory;
 mod probe;
@@ -40,6 +41,9 @@ pub(crate) use checks::CHECK;
 pub use checks::Checker;
 pub(crate) use clocks::CLOCKS;
 pub(crate) use coverage::{Claim, POINTER_CLAIM};
+pub(crate) use decision_copies::DECISION_COPIES;
+#[doc(hidden)]
+pub use decision_copies::{CopyOutcome, DecisionCopies};
 pub(crate) use index_rows::INDEX_ROWS;
 #[doc(hidden)]
 pub use index_rows::IndexStep;
@@ -117,6 +121,11 @@ pub trait Host: Send + Sync {
     #[doc(hidden)]
     fn take_back(&self, _from: model::base::ids::NodeId, _offer: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>> {
         Box::pin(async { Err("this host takes no records".to_string()) })
+    }
+    /// Spools the decisions that another offline node of this port sends.
+    #[doc(hidden)]
+    fn store_decision_copies(&self, _from: NodeId, _copies: DecisionCopies) -> BoxFuture<'_, CopyOutcome> {
+        Box::pin(async { CopyOutcome::OtherPort })
     }
     /// Loads a segment of an audit log's archive. It may block.
     fn segment(&self, _group: GroupId, _segment: &Segment) -> storage::Result<Arc<SegmentRows>> {

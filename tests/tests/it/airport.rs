@@ -62,48 +62,41 @@ fn lose_the_link_and_then_a_node(add: [&str; 2]) {
     decide(&failing, &referral, &referred, &["--lane", "1", "--disposition", "referred"]);
 
     playground.kill(NODES[0]);
-    let missed = inspect(&lanes, &refused);
+    assert_eq!(inspect(&lanes, &refused)["verdict"]["reasons"], json!(["recent-refusal"]));
+    assert_eq!(lanes.json(&["primary", "referrals"])["referrals"].as_array().unwrap().len(), 1);
     let mut as_text = playground.command("portcullis");
     as_text.arg("--context").arg(&context).args(["primary", "inspect", "--lane", "1", "--name", "Leo Solano"]);
     let text = String::from_utf8(as_text.output().unwrap().stdout).unwrap();
-    assert!(text.contains("Refusals and referrals on other nodes are not checked"), "{text}");
+    assert!(text.contains("Refusals and referrals on unreachable nodes are not checked"), "{text}");
     decide(&lanes, &referral, &referred, &["--lane", "secondary", "--disposition", "admitted", "--class", "B2"]);
 
-    // The remaining node's answers are rescreened before the refusal arrives.
+    // The remaining node delivers the lost node's decisions.
     core.json(&["drill", "stop"]);
     status_when(&remaining, "its events are uploaded", |it| it["connected"] == true && it["spooled"] == 0);
-    status_when(&core, "its answers are rescreened", |it| {
-        let episodes = it["episodes"].as_array().unwrap();
-        it["decisions_undelivered"] == 0
-            && !episodes.is_empty()
-            && episodes.iter().all(|it| it["judged"] == it["answers"])
-    });
-    assert_eq!(core.json(&["island", "late-hits"])["answers"], json!([]));
     wait_for("the status names the lost node", SOON, || {
         core.run(&["status"]).stdout.contains("Keep the spool devices").then_some(())
     });
-
-    // A connected node does not know of the refusal either.
-    let connected = core.json(&[&["primary", "inspect", "--lane", "2"][..], &refused[..]].concat());
+    let each_is_stored_once = || {
+        status_when(&core, "all is delivered and rescreened", |it| {
+            let episodes = it["episodes"].as_array().unwrap();
+            it["decisions_undelivered"] == 0
+                && !episodes.is_empty()
+                && episodes.iter().all(|it| it["judged"] == it["answers"])
+        });
+        wait_for("every decision is stored once, and the referral is decided", SOON, || {
+            let stored = [&visit, &refusal, &referral].map(|inspected| {
+                let listed = core.json(&["crossing", "list", "--encounter", inspected["encounter"].as_str().unwrap()]);
+                listed["crossings"].as_array().unwrap().len()
+            });
+            (stored == [1, 1, 2] && core.json(&["primary", "referrals"])["referrals"] == json!([])).then_some(())
+        });
+    };
+    each_is_stored_once();
 
     playground.restart(NODES[0]);
     status_when(&failing, "its events are uploaded", |it| it["connected"] == true && it["spooled"] == 0);
-    let late = wait_for("the missed refusal is a late hit", SOON, || {
-        Some(core.json(&["island", "late-hits"])["answers"].take()).filter(|it| it.as_array().unwrap().len() >= 2)
-    });
-    let late = late.as_array().unwrap();
-    assert_eq!(late.len(), 2, "{late:?}");
-    for answer in [&missed, &connected] {
-        let hit = late.iter().find(|it| it["encounter"] == answer["encounter"]).unwrap();
-        assert_eq!(hit["documents"], json!([{ "asked": "Rune Halvard", "state": "recent-refusal" }]));
-    }
-    wait_for("every decision is stored once, and the referral is decided", SOON, || {
-        let stored = [&visit, &refusal, &referral].map(|inspected| {
-            let listed = core.json(&["crossing", "list", "--encounter", inspected["encounter"].as_str().unwrap()]);
-            listed["crossings"].as_array().unwrap().len()
-        });
-        (stored == [1, 1, 2] && core.json(&["primary", "referrals"])["referrals"] == json!([])).then_some(())
-    });
+    each_is_stored_once();
+    assert_eq!(core.json(&["island", "late-hits"])["answers"], json!([]));
     assert_eq!(core.json(&["audit", "verify"])["ok"], true);
 }
 

@@ -205,5 +205,9 @@ features! {
         MarkerChecksums,
         /// Travel authorisations are stored. They and visas are found by their holder, and refer if they are revoked.
         PapersByHolder,
+        /// The offline nodes of a port copy their decisions to each other.
+        DecisionCopies,
+        /// Every portal ends idle sessions itself. Portals are upgraded before the raise to this level.
+        PortalIdleLimits,
     }
 }

@@ -184,10 +184,8 @@ impl Authority {
         Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
     }
 
-    /// Whether every portal ends idle sessions itself. Portals are upgraded before the raise to the level that also
-    /// brings the rechecks of history.
     fn portals_end_idle_sessions(&self) -> bool {
-        self.directory.machine().level().has(Feature::HistoryRechecks)
+        self.directory.machine().level().has(Feature::PortalIdleLimits)
     }
 
     /// The latest time at which the directory replica is known to have been current. After a restart, only the time
@@ -493,8 +491,8 @@ impl Authority {
     }
 
     /// Keeps a port's copies of other stations' sessions current, until the node stops.
-    pub async fn keep_remote_sessions(self: Arc<Self>, stopping: CancellationToken) {
-        stopping.run_until_cancelled(self.sessions.keep_remote_sessions()).await;
+    pub async fn keep_remote_sessions(self: Arc<Self>, served: Vec<PortId>, stopping: CancellationToken) {
+        stopping.run_until_cancelled(self.sessions.keep(&served)).await;
     }
 
     /// The caller's session with this handle.

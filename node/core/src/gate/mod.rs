@@ -17,6 +17,7 @@ mod portal;
 pub mod remedy;
 mod second;
 mod seen;
+mod served_ports;
 mod sessions;
 pub mod sign_ins;
 mod spending;

@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use futures_util::future::join;
 use model::access::session::{IDLE_MAX_MS, Session};
 use model::audit::merkle::Hash;
+use model::base::ids::PortId;
 use model::base::known_bugs::injected;
 use model::base::limits::{ISLAND_SESSIONS_MAX, SEEN_MAX};
 use model::storage::station::Station;
@@ -16,6 +18,7 @@ use raft::group::Group;
 use tokio::time::{Instant, timeout};
 
 use super::admission::lock;
+use super::served_ports::ServedSessions;
 use super::sign_ins::{DirectorySessions, is_partial};
 
 /// The refresh interval for remote sessions. A port may learn that a remote session has ended up to this much later
@@ -38,11 +41,12 @@ pub(super) struct Sessions {
     directory: Group,
     station: Station,
     remote: Mutex<BTreeMap<Hash, RemoteSession>>,
+    served: ServedSessions,
 }
 
 impl Sessions {
     pub fn new(directory: Group) -> Self {
-        Self { station: directory.station(), directory, remote: Mutex::default() }
+        Self { station: directory.station(), directory, remote: Mutex::default(), served: ServedSessions::default() }
     }
 
     fn applied(&self) -> u64 {
@@ -75,8 +79,8 @@ impl Sessions {
 
     /// What this node last knew of a session.
     pub fn find_offline(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
-        let copy = || self.remote_session(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
-        Ok(self.stored(handle)?.or_else(copy))
+        let copy = || self.remote_session(handle).map(|(session, _)| session).or_else(|| self.served.get(handle));
+        Ok(self.stored(handle)?.or_else(|| copy().filter(|_| is_partial(&self.directory))))
     }
 
     /// A session, no older than this node's copy of the directory.
@@ -117,7 +121,10 @@ impl Sessions {
         for (handle, session) in query.handles.iter().zip(found.iter().cloned()) {
             let known = remote.get(handle).map(|copy| (copy.index, copy.used));
             match (session, known) {
-                (None, _) => drop(remote.remove(handle)),
+                (None, _) => {
+                    remote.remove(handle);
+                    self.served.forget(handle);
+                }
                 (Some(_), Some((newer, _))) if newer > index => {}
                 (Some(session), Some((_, used))) => {
                     drop(remote.insert(*handle, RemoteSession { session, index, used }))
@@ -132,8 +139,13 @@ impl Sessions {
         Ok(found)
     }
 
-    /// Keeps the remote sessions as current as the mirror, until it is dropped. It sends nothing while there are none.
-    pub async fn keep_remote_sessions(&self) {
+    /// Refreshes the remote sessions and those of the `served` ports, until it is dropped.
+    pub async fn keep(&self, served: &[PortId]) {
+        join(self.keep_remote_sessions(), self.served.keep(&self.directory, served)).await;
+    }
+
+    /// Keeps the remote sessions as current as the mirror. It sends nothing while there are none.
+    async fn keep_remote_sessions(&self) {
         loop {
             self.directory.pause(REFRESH).await;
             let outdated = self.outdated_remote_sessions();

@@ -3,12 +3,14 @@
 
 use model::access::budget::{Holder, Shown, Way};
 use model::access::people::Profile;
-use model::access::session::Session;
+use model::access::session::{Session, TOTAL_MAX_MS};
 use model::audit::merkle::Hash;
-use model::base::ids::UserId;
+use model::base::ids::{PortId, UserId};
+use model::base::limits::ISLAND_SESSIONS_MAX;
 use model::base::time::UnixMillis;
 use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
+use model::storage::tables::STATION_SESSIONS;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::remote::Query;
@@ -19,6 +21,18 @@ queries! {
     light DirectorySessions { handles: Vec<Hash> } -> Vec<Option<Session>>
         = |state, _| handles.iter().map(|handle| state.session(handle)).collect();
     light DirectorySessionsOf { user: UserId } -> Vec<Session> = |state, _| state.sessions_of(user);
+    heavy StationSessions { stations: Vec<PortId> } -> Vec<Session> = |state, _| {
+        let (now, mut sessions) = (state.position()?.time, Vec::new());
+        for station in stations {
+            STATION_SESSIONS.under(state.0, &(station.clone(),)).each(|_, session| {
+                if sessions.len() < ISLAND_SESSIONS_MAX && now.since(session.begun) < TOTAL_MAX_MS {
+                    sessions.push(session);
+                }
+                sessions.len() < ISLAND_SESSIONS_MAX
+            })?;
+        }
+        Ok(sessions)
+    };
     light DirectoryQuotas { holders: Vec<Holder>, way: Way } -> Vec<Shown>
         = |state, _| holders.iter().map(|holder| state.shown(holder, *way)).collect();
     heavy DirectoryActivity { users: Vec<UserId> } -> Vec<Option<UnixMillis>>

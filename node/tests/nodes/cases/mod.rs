@@ -3,6 +3,7 @@
 mod access_requests;
 mod admission;
 mod against_advice;
+mod airport;
 mod authorisations;
 mod chips;
 mod cleared_matches;

@@ -246,8 +246,8 @@ pub struct Cluster {
     pub port_code: &'static str,
     /// The node that serves all clients, whichever node they name.
     front: Option<usize>,
-    /// The disks on which a disconnected node spools its audit events. They go to the first port that joined, or else
-    /// to node 1, from its next start on.
+    /// The disks on which a disconnected node spools its audit events. Each port node gets two, in the order of joining,
+    /// or else node 1 does, from its next start on.
     pub spools: Vec<MemoryEngine>,
     /// The audit archive of all nodes, from their next start on.
     pub archive: Option<Arc<dyn portcullis_node::backup::Vault>>,
@@ -568,7 +568,8 @@ impl Cluster {
             ..node_config(*id, address, start)
         };
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-        let spools = self.spools.iter().filter(|_| id == self.ports.first().unwrap_or(&NodeId(1)));
+        let owners = if self.ports.is_empty() { &[NodeId(1)][..] } else { &self.ports };
+        let spools = owners.iter().zip(self.spools.chunks(2)).filter(|(owner, _)| *owner == id).flat_map(|(_, it)| it);
         let mut env = Env {
             spools: spools.map(|spool| Arc::new(spool.clone()) as Arc<dyn Engine>).collect(),
             network: self.network_of(address),

@@ -12,7 +12,7 @@ mod lane;
 mod new_lookouts;
 mod placement;
 mod pointers;
-mod ports;
+pub(crate) mod ports;
 mod records;
 mod recovery;
 mod repair;

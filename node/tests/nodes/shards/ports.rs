@@ -24,7 +24,7 @@ const PORT: usize = 4;
 const OBSERVATION_TIME: Duration = Duration::from_millis(1_100);
 
 /// How many calls of a kind a node has made to its peers.
-pub(super) fn calls(cluster: &Cluster, node: usize, kind: &str) -> u64 {
+pub(crate) fn calls(cluster: &Cluster, node: usize, kind: &str) -> u64 {
     let text = cluster.node(node).metrics_of(|name| name == "portcullis_peer_calls_total").unwrap();
     let lines = text.lines().filter(|line| line.contains(&format!("\"{kind}\"")));
     lines.map(|line| line.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum()

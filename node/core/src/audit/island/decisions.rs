@@ -7,25 +7,50 @@ use model::audit::event::EventDraft;
 use model::base::ids::Token;
 use model::cluster::island::carries_decision;
 
-/// A decision is indexed under this many search tokens, taken from the end of its event's list.
+use super::neighbours::is_copy;
+
+/// A decision's event ends with this many tokens of its own, and the first of them stands for its request.
 pub const DECISION_TOKENS: usize = 3;
 
 /// At most one entry for each spooled event.
 #[derive(Default)]
 pub struct Decisions {
-    by_sequence: BTreeMap<u64, [Token; DECISION_TOKENS]>,
+    by_sequence: BTreeMap<u64, Box<[Token]>>,
     by_token: BTreeSet<(Token, u64)>,
+    /// The decisions that are no copies. Only these are sent to other nodes, so that no copy can travel in a circle.
+    own: BTreeSet<u64>,
+}
+
+fn request_token(event: &EventDraft) -> Option<Token> {
+    event.tokens.last_chunk::<DECISION_TOKENS>().filter(|_| carries_decision(&event.header)).map(|[first, ..]| *first)
 }
 
 impl Decisions {
     pub fn add(&mut self, sequence: u64, event: &EventDraft) {
-        if let Some(tokens) = event.tokens.last_chunk::<DECISION_TOKENS>().filter(|_| carries_decision(&event.header)) {
-            self.by_sequence.insert(sequence, *tokens);
-            self.by_token.extend(tokens.map(|token| (token, sequence)));
+        if request_token(event).is_some() {
+            self.by_sequence.insert(sequence, event.tokens.as_slice().into());
+            self.by_token.extend(event.tokens.iter().map(|token| (*token, sequence)));
+            self.own.extend((!is_copy(&event.header)).then_some(sequence));
         }
     }
 
+    /// Whether an event carries a decision whose request is not among these.
+    pub fn lacks(&self, event: &EventDraft) -> bool {
+        request_token(event).is_some_and(|token| self.newest(token, 1).is_empty())
+    }
+
+    /// The sequence of this node's newest decision; 0 if there is none.
+    pub fn last_own(&self) -> u64 {
+        self.own.last().copied().unwrap_or_default()
+    }
+
+    /// The sequences of this node's later decisions, oldest first.
+    pub fn own_after(&self, sequence: u64, limit: usize) -> Vec<u64> {
+        self.own.range(sequence.saturating_add(1)..).take(limit).copied().collect()
+    }
+
     pub fn forget(&mut self, upto: u64) {
+        self.own = self.own.split_off(&upto.saturating_add(1));
         let kept = self.by_sequence.split_off(&upto.saturating_add(1));
         for (sequence, tokens) in std::mem::replace(&mut self.by_sequence, kept) {
             for token in tokens {

@@ -2,12 +2,14 @@
 //! whose supervisor authorised it in advance, and stores the audit events in two spools (decision 52).
 //!
 //! There is no switch: each request checks the node's state. `spools.rs` manages the devices, `keeper.rs` fills and
-//! uploads them, `restored.rs` finds a restored cluster to upload them to, and `drill.rs` disconnects the node on
-//! purpose. Island sessions are in `gate/alone.rs`; `node/admin/src/offline/judge.rs` screens island answers again.
+//! uploads them, `neighbours.rs` copies decisions to the port's other nodes, `restored.rs` finds a restored cluster to
+//! upload to, and `drill.rs` disconnects the node on purpose.
+//! Island sessions are in `gate/alone.rs`; `node/admin/src/offline/judge.rs` screens island answers again.
 
 mod decisions;
 mod drill;
 mod keeper;
+mod neighbours;
 mod restored;
 mod spools;
 
@@ -117,6 +119,7 @@ pub struct Island(Arc<Inner>);
 struct Inner {
     dependencies: Dependencies,
     spools: Spools,
+    neighbours: neighbours::Neighbours,
     queue: mpsc::Sender<Waiting>,
     /// Whether the island's last own event was "opened". Held while writing such an event.
     is_open: tokio::sync::Mutex<bool>,
@@ -136,9 +139,17 @@ impl Island {
         let spools = Spools::new(router.cluster(), router.me(), devices);
         spools.load(None).await;
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
-        let ((is_open, spooled, successor, restored_to), started) = (Default::default(), Instant::now());
-        let island =
-            Self(Arc::new(Inner { dependencies, spools, queue, is_open, spooled, successor, restored_to, started }));
+        let island = Self(Arc::new(Inner {
+            dependencies,
+            spools,
+            neighbours: Default::default(),
+            queue,
+            is_open: Default::default(),
+            spooled: Notify::new(),
+            successor: Default::default(),
+            restored_to: Default::default(),
+            started: Instant::now(),
+        }));
         island.publish();
         (island, waiting)
     }

@@ -19,6 +19,7 @@ use raft::storage::{Batch, Op, Result, StorageError, Store, keys};
 use serde::{Deserialize, Serialize};
 
 use super::decisions::Decisions;
+use super::neighbours::is_copy;
 
 /// Freshness marks to keep: after a power cut a replica may be behind the newest ones.
 const MARKS_KEPT: usize = 8;
@@ -81,6 +82,12 @@ fn unencodable(error: CodecError) -> StorageError {
     StorageError::of_codec("a spool".into(), error)
 }
 
+/// What an event says of this node's clock. A copy says nothing, so that another node's wrong clock cannot close this
+/// island.
+fn own_time(event: &EventDraft) -> UnixMillis {
+    UnixMillis(if is_copy(&event.header) { 0 } else { event.header.at_ms })
+}
+
 /// A device's events in a range of sequences. An unreadable event becomes a gap.
 fn scan(device: &dyn Store, from: u64, to: u64, mut visit: impl FnMut(SpoolEntry, SpooledEvent, usize)) -> Result<()> {
     device.scan(&keys::spooled(from), &keys::spooled(to), &mut |_, value| {
@@ -131,7 +138,7 @@ impl Spools {
         scan(device, 0, u64::MAX, |entry, spooled, _| {
             entries.push(entry);
             self.decisions().add(entry.before.sequence + 1, &spooled.event);
-            newest = newest.max(UnixMillis(spooled.event.header.at_ms));
+            newest = newest.max(own_time(&spooled.event));
         })?;
         // Events are kept as evidence even if the head is missing.
         let Some(base) = head.as_ref().map(|head| head.base).or(entries.first().map(|entry| entry.before)) else {
@@ -207,7 +214,7 @@ impl Spools {
         closed.map_or(Ok(()), Err)?;
         let (mut batch, mut places, mut written) = (Vec::new(), Vec::new(), Vec::new());
         for event in events {
-            newest = newest.max(UnixMillis(event.header.at_ms));
+            newest = newest.max(own_time(&event));
             let spooled = SpooledEvent { before: tail, event };
             let row = spooled.entry().and_then(|entry| Ok((entry.place(), codec::encode(&spooled)?)));
             let (place, value) = row.map_err(|error| self.failed(&unencodable(error)))?;

@@ -11,18 +11,18 @@ use model::audit::groups::FIRST;
 use model::audit::leaf::StoredLeaf;
 use model::base::codec;
 use model::base::error::{Invalid, Refusal, RefusalCode};
-use model::base::ids::{PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
+use model::base::ids::{NodeId, PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
 use model::base::limits::{COMMAND_BYTES_MAX, REQUEST_ID_MEMORY_MS};
 use model::base::time::UnixMillis;
-use model::cluster::island::{AnnexedDecision, Closed, DEFERRED, LaneDecision};
+use model::cluster::island::{AnnexedDecision, Closed, DEFERRED, LaneDecision, carries_decision};
 use model::keys::seal::{Scope, Sealed};
-use model::records::crossing::Crossing;
+use model::records::crossing::{Crossing, Way};
 use model::records::record::{RecordKind, Stamp};
 use model::storage::tables::LEAVES;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
-use raft::remote::Query;
+use raft::remote::{CopyOutcome, DecisionCopies, Query};
 use tokio::task::coop::consume_budget;
 
 use crate::audit::Pipeline;
@@ -48,12 +48,38 @@ pub struct Pending {
     pub decision: AnnexedDecision,
 }
 
+impl Pending {
+    fn open(records: &Records, header: EventHeader, payload: &Sealed) -> Result<Self, ApiError> {
+        let plain = records.keys().open(Scope::Event(header.id), payload);
+        let plain = plain.map_err(|error| crypto_error("an offline decision", &error))?;
+        let EventPayload { text, epoch, .. } = EventPayload::from_cbor(&plain).map_err(damaged)?;
+        let bytes = text.as_deref().and_then(from_hex).ok_or_else(|| damaged("its records are missing"))?;
+        let decided = Stamp { by: UserId::new(&header.user)?, at: UnixMillis(header.at_ms) };
+        Ok(Self { header, decided, epoch, decision: codec::decode(&bytes).map_err(damaged)? })
+    }
+}
+
+/// Spools the decisions that another node of the port sends. One that cannot be read here is left to its sender, since
+/// it would fail every list that includes it.
+pub async fn store_copies(island: &Island, records: &Records, from: NodeId, mut copies: DecisionCopies) -> CopyOutcome {
+    copies.events.retain(|event| {
+        let unreadable = |error: &ApiError| tracing::error!(%from, %error, "the copy of a decision cannot be read");
+        Pending::open(records, event.header.clone(), &event.payload).inspect_err(unreadable).is_ok()
+    });
+    island.store_copies(from, copies).await
+}
+
 /// The lookup keys of pending decisions.
 #[derive(Clone, Copy)]
 pub enum PendingKey<'a> {
     Request(RequestId),
     Encounter(RequestId),
-    Port { port: &'a PortId, refers: bool },
+    Port {
+        port: &'a PortId,
+        refers: bool,
+    },
+    /// A document number, or a name with a date of birth. Decisions of earlier releases lack these keys.
+    Traveller(&'a Way),
 }
 
 fn damaged(reason: impl std::fmt::Display) -> ApiError {
@@ -77,6 +103,7 @@ impl OfflineDecisions {
             PendingKey::Request(id) => format!("decision of request {id}"),
             PendingKey::Encounter(id) => format!("decisions of encounter {id}"),
             PendingKey::Port { port, refers } => format!("decisions at {port} {refers}"),
+            PendingKey::Traveller(way) => return self.records.keys().ring().crossing(way),
         };
         self.records.keys().ring().position(text.as_bytes())
     }
@@ -84,7 +111,13 @@ impl OfflineDecisions {
     /// Makes an event durable: in an island's spools, or else in any audit log.
     async fn keep_decision_event(&self, admitted: &Admitted, event: EventDraft) -> Result<(), AuditError> {
         if let Some(island) = self.island.as_ref().filter(|_| admitted.on_island) {
-            return island.record(event).await.map(drop);
+            let is_decision = carries_decision(&event.header);
+            island.record(event).await?;
+            if is_decision {
+                let _parked = admitted.park();
+                island.await_copies(admitted.left().unwrap_or_default() / 2).await;
+            }
+            return Ok(());
         }
         let (_parked, left) = (admitted.park(), admitted.left().unwrap_or_default());
         tokio::time::timeout(left, self.pipeline.by_quorum(event)).await.unwrap_or(Err(AuditError::Late)).map(drop)
@@ -133,6 +166,9 @@ impl OfflineDecisions {
                 refers: decision.cases.iter().any(|(_, case)| case.details.kind() == RecordKind::Secondary),
             },
         ];
+        let ways = decision.crossings.iter().flat_map(|(_, crossing)| crossing.ways());
+        let of_travellers = ways.filter(|way| matches!(way, Way::Document(_) | Way::Person(_)));
+        event.tokens.extend(of_travellers.map(|way| self.pending_token(PendingKey::Traveller(&way))));
         event.tokens.extend(keys.map(|key| self.pending_token(key)));
         admitted.mark_audited();
         // After most errors the outcome is unknown: one spool device may have stored the event, and it will then be
@@ -185,7 +221,7 @@ impl OfflineDecisions {
         let (token, mut found) = (self.pending_token(key), Vec::new());
         if let Some(island) = &self.island {
             for event in island.decisions(token, limit).await? {
-                found.push(self.open_pending(event.header, &event.payload)?);
+                found.push(Pending::open(&self.records, event.header, &event.payload)?);
                 consume_budget().await;
             }
         }
@@ -213,16 +249,7 @@ impl OfflineDecisions {
 
     fn pending_in(&self, leaf: u64, stored: &StoredLeaf) -> Result<Pending, ApiError> {
         let payload = stored.payload.as_ref().ok_or_else(|| damaged("its payload is missing"))?;
-        self.open_pending(stored.open(leaf).map_err(damaged)?.header, payload)
-    }
-
-    fn open_pending(&self, header: EventHeader, payload: &Sealed) -> Result<Pending, ApiError> {
-        let plain = self.records.keys().open(Scope::Event(header.id), payload);
-        let plain = plain.map_err(|error| crypto_error("an offline decision", &error))?;
-        let EventPayload { text, epoch, .. } = EventPayload::from_cbor(&plain).map_err(damaged)?;
-        let bytes = text.as_deref().and_then(from_hex).ok_or_else(|| damaged("its records are missing"))?;
-        let decided = Stamp { by: UserId::new(&header.user)?, at: UnixMillis(header.at_ms) };
-        Ok(Pending { header, decided, epoch, decision: codec::decode(&bytes).map_err(damaged)? })
+        Pending::open(&self.records, stored.open(leaf).map_err(damaged)?.header, payload)
     }
 
     /// The logs that can hold pending decisions and late hits. An island (a node that is cut off) uploads

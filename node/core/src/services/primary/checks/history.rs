@@ -4,9 +4,12 @@ use std::sync::Arc;
 
 use futures_util::future::join;
 use model::access::function::Function;
+use model::base::time::UnixMillis;
+use model::records::crossing::Crossing;
 use model::screening::primary::VEHICLE;
 use model::screening::verdict::history_flags;
 use raft::groups::Groups;
+use search::presented::Presented;
 
 use crate::gate::{Admitted, Gate};
 use crate::services::offline::{OfflineDecisions, Pending, PendingKey};
@@ -31,7 +34,7 @@ impl Check for HistoryCheck {
     async fn run(&self, inspection: &Inspection<'_>, _earlier: &Report) -> Vec<(u16, Finding)> {
         let &Inspection { admitted, stage, occasion, party, round, .. } = inspection;
         let is_recheck = matches!(stage, Stage::Recheck);
-        let pending = if is_recheck { Vec::new() } else { self.undelivered(admitted, &round.reach).await };
+        let newest = if is_recheck { None } else { self.newest_undelivered(admitted, &round.reach).await };
 
         // An offline port (an island) always has a gap in the history, even if it has a full replica.
         let has_gap = round.has_gap() || (admitted.on_island && !is_recheck);
@@ -47,18 +50,11 @@ impl Check for HistoryCheck {
             if is_decided && matches!(stage, Stage::Decision { .. }) {
                 continue;
             }
-            let wanted = match pending.is_empty() {
-                true => Vec::new(),
-                false => {
-                    let both = [wanted(&input.presented)].into_iter().chain(wanted_as_person(&input.presented));
-                    Vec::from_iter(both.filter(|it| !it.ways().is_empty()))
-                }
+            let undelivered = match &newest {
+                Some(newest) => Box::pin(self.undelivered_of(admitted, &round.reach, newest, &input.presented)).await,
+                None => Vec::new(),
             };
-            for it in &pending {
-                let matching =
-                    it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
-                crossings.extend(matching.map(|(_, crossing)| (it.decided.at, crossing)));
-            }
+            crossings.extend(undelivered.iter().map(|(at, crossing)| (*at, crossing)));
             let flags = history_flags(&crossings, history_time(&self.groups, admitted.at, &crossings));
             findings.extend(flags.into_iter().map(|flag| (position, Finding::Flag(flag))));
         }
@@ -66,21 +62,58 @@ impl Check for HistoryCheck {
     }
 }
 
+/// The newest undelivered decisions of the caller's port.
+struct Newest {
+    decisions: Vec<Pending>,
+    /// Whether the port may have older ones.
+    is_truncated: bool,
+}
+
 impl HistoryCheck {
-    /// While the port is offline or a group is down, its undelivered decisions count as history.
-    async fn undelivered(&self, admitted: &Admitted, reach: &Reach) -> Vec<Pending> {
-        let mut pending: Vec<Pending> = Vec::new();
-        if (admitted.on_island || !reach.missing.is_empty())
-            && self.gate.with_function(admitted, Function::CrossingRecord).is_some()
-        {
-            let newest = |refers| {
-                let key = PendingKey::Port { port: &admitted.caller.port, refers };
-                self.pending.pending_decisions(admitted, reach, key, PENDING_MAX)
-            };
-            let (referrals, others) = Box::pin(join(newest(true), newest(false))).await;
-            pending.extend([referrals, others].into_iter().flatten().flat_map(|(decisions, _)| decisions));
-            pending.retain(|it| it.header.agency == admitted.caller.agency.as_str());
+    /// While the port is offline or a group is down, undelivered decisions count as history. None at other times.
+    async fn newest_undelivered(&self, admitted: &Admitted, reach: &Reach) -> Option<Newest> {
+        if !admitted.on_island && reach.missing.is_empty() {
+            return None;
         }
-        pending
+        self.gate.with_function(admitted, Function::CrossingRecord)?;
+        let list = |refers| {
+            let key = PendingKey::Port { port: &admitted.caller.port, refers };
+            self.pending.pending_decisions(admitted, reach, key, PENDING_MAX)
+        };
+        let (referrals, others) = Box::pin(join(list(true), list(false))).await;
+        let mut newest = Newest { decisions: Vec::new(), is_truncated: false };
+        for list in [referrals, others] {
+            let (decisions, more) = list.unwrap_or((Vec::new(), true));
+            newest.is_truncated |= more || decisions.len() >= PENDING_MAX;
+            newest.decisions.extend(decisions);
+        }
+        Some(newest)
+    }
+
+    /// A traveller's crossings among the undelivered decisions. A busy port has more than `newest` holds, and an island
+    /// may serve several ports, so the traveller's own keys are looked up too.
+    async fn undelivered_of(
+        &self,
+        admitted: &Admitted,
+        reach: &Reach,
+        newest: &Newest,
+        presented: &Presented,
+    ) -> Vec<(UnixMillis, Crossing)> {
+        let both = [wanted(presented)].into_iter().chain(wanted_as_person(presented));
+        let wanted = Vec::from_iter(both.filter(|it| !it.ways().is_empty()));
+        let ways = Vec::from_iter(wanted.iter().flat_map(|it| it.ways()));
+        let mut by_key = Vec::new();
+        for way in ways.iter().filter(|_| admitted.on_island || newest.is_truncated) {
+            let found = self.pending.pending_decisions(admitted, reach, PendingKey::Traveller(way), PENDING_MAX).await;
+            by_key.extend(found.into_iter().flat_map(|(decisions, _)| decisions));
+        }
+        let mut crossings = Vec::new();
+        for it in
+            newest.decisions.iter().chain(&by_key).filter(|it| it.header.agency == admitted.caller.agency.as_str())
+        {
+            let matching = it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
+            crossings.extend(matching.map(|(_, crossing)| (it.decided.at, crossing.clone())));
+        }
+        crossings
     }
 }

@@ -34,7 +34,8 @@ controller:
     cidrs: []
     ports: [443, 6443, 8443]
 
-# Never reuse an id. A node may have a `region` and a `zone`, and the node of a port has its code as `port`.
+# Never reuse an id. A node may have a `region` and a `zone`, and the node of a port has its code as `port`,
+# and any other ports that it serves as `servesPorts`.
 # The controller puts a node's `addresses` (IP addresses or DNS names) into its certificate.
 nodes: [{id: 1}, {id: 2}, {id: 3}]
 # With the controller, an upgrade deletes a node that is missing from `nodes` only if its id is listed here.

@@ -48,6 +48,7 @@
   {{- if not $values.node.spread }}{{ $_ := unset (unset $pod.spec "affinity") "topologySpreadConstraints" }}{{ end -}}
 
   {{- with $node.zone }}{{ include "portcullis.add" (list $container "args" (printf "--zone=%s" .)) }}{{ end -}}
+  {{- range $node.servesPorts }}{{ include "portcullis.add" (list $container "args" (printf "--serves-port=%s" .)) }}{{ end -}}
   {{- include "portcullis.add" (concat (list $container "args") $values.node.extraArgs) -}}
   {{- include "portcullis.relaxZones" (list $ $pod.spec) -}}
   {{- include "portcullis.keyService" (list $ $pod) -}}

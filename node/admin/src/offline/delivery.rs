@@ -198,7 +198,7 @@ impl IslandService {
                 tracing::warn!(
                     event = "alarm",
                     leaf,
-                    "an offline decision reused a request id: enter it again from its audit event"
+                    "an offline decision reused a request id: enter it again, once, from its audit event"
                 );
                 let mut event = self.delivery_event(node, &pending)?;
                 (event.header.verdict, event.header.code) =

@@ -13,6 +13,7 @@ use model::command::envelope::Caller;
 use model::records::crossing::Crossing;
 use model::records::disposition::Disposition;
 use model::screening::verdict::Flag;
+use node_core::audit::island::is_copy;
 use node_core::runtime::error::ApiError;
 use node_core::services::audit_events::answer::AuditedAnswer;
 use node_core::services::offline::Pending;
@@ -55,11 +56,12 @@ fn flagged_subjects(crossing: &Crossing) -> Vec<Subject> {
     number.into_iter().chain(crossing.name.as_deref().and_then(Subject::name)).collect()
 }
 
-/// Whether an event is an inspection after a decision, unless the node that held the decision answered it offline.
+/// Whether an event is an inspection after a decision, unless the node that made the decision answered it offline. A
+/// copy may have reached its node long after the decision.
 fn could_not_know(leaf: &Leaf, decision: &Pending) -> bool {
     let header = &leaf.header;
     (header.kind(), header.verdict()) == (Some(EventKind::Inspect), Some(Verdict::Answered))
-        && (leaf.spooled.is_none() || header.node != decision.header.node)
+        && (leaf.spooled.is_none() || header.node != decision.header.node || is_copy(&decision.header))
         && header.at_ms >= decision.header.at_ms
 }
 

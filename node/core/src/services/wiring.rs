@@ -301,7 +301,12 @@ impl Core {
             },
             stays: StayCheck { stays: stays.clone() },
             entry: EntryCheck { adviser: adviser.clone() },
-            history: HistoryCheck { gate: parts.gate.clone(), groups: parts.groups.clone(), pending: pending.clone() },
+            history: HistoryCheck {
+                gate: parts.gate.clone(),
+                crossings: crossings.clone(),
+                groups: parts.groups.clone(),
+                pending: pending.clone(),
+            },
             manifests: ManifestCheck { manifests: manifests.clone() },
             partners: PartnerCheck { consultations: consultations.clone() },
         };

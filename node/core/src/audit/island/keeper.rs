@@ -53,6 +53,7 @@ impl Island {
         }
         self.0.dependencies.metrics.events.inc_by(positions.len() as u64);
         self.0.spooled.notify_one();
+        self.0.neighbours.wake();
         Ok(positions.into_iter().skip(opening_events).map(|position| Receipt(position.head)).collect())
     }
 

@@ -36,6 +36,8 @@ use tokio::time::Instant;
 use crate::audit::{Pipeline, Receipt};
 use crate::runtime::error::AuditError;
 pub(crate) use decisions::DECISION_TOKENS;
+#[doc(hidden)]
+pub use neighbours::is_copy;
 use spools::Spools;
 
 /// A node that has reached no quorum for this long becomes an island.

@@ -19,12 +19,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::{ISLAND_AFTER, Island};
 
-/// The code of an event that another node recorded first.
-const COPY: &str = "copy";
+/// Begins the code of an event that another node recorded first. That node's id follows.
+const COPY_OF: &str = "copy-of-";
 /// The interval between checks of the connection, and between attempts at a neighbour.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// The interval between attempts at a node that has never answered. A neighbour that starts meanwhile introduces itself.
-const PROBE_INTERVAL: Duration = Duration::from_secs(30);
+/// The longest interval between attempts at a node that has never answered. A neighbour that starts meanwhile introduces
+/// itself.
+const PROBE_INTERVAL_MAX: Duration = Duration::from_secs(30);
 const CALL_DEADLINE: Duration = Duration::from_secs(1);
 /// How long a lane waits for the neighbours to store its decision.
 const LANE_WAIT_MAX: Duration = Duration::from_millis(500);
@@ -32,8 +33,9 @@ const LANE_WAIT_MAX: Duration = Duration::from_millis(500);
 const BATCH_MAX: usize = 64;
 const BATCH_BYTES: usize = 256 * 1024;
 
-pub(super) fn is_copy(header: &EventHeader) -> bool {
-    header.code.as_deref() == Some(COPY)
+/// Whether an event is the copy of another node's decision.
+pub fn is_copy(header: &EventHeader) -> bool {
+    header.code.as_deref().is_some_and(|code| code.starts_with(COPY_OF))
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -47,11 +49,15 @@ struct Progress {
 #[derive(Default)]
 pub(super) struct Neighbours {
     known: watch::Sender<BTreeMap<NodeId, Progress>>,
-    /// Signals that a decision was spooled.
+    /// Signals that events were spooled.
     spooled: watch::Sender<()>,
 }
 
 impl Neighbours {
+    pub fn wake(&self) {
+        self.spooled.send_replace(());
+    }
+
     fn get(&self, node: NodeId) -> Option<Progress> {
         self.known.borrow().get(&node).copied()
     }
@@ -66,7 +72,6 @@ impl Neighbours {
 
     /// Returns once every responsive neighbour has the decisions up to a sequence.
     async fn have(&self, sequence: u64) {
-        self.spooled.send_replace(());
         let mut known = self.known.subscribe();
         // This cannot fail, because `self` holds the sender.
         drop(known.wait_for(|known| known.values().all(|it| !it.is_up || it.copied >= sequence)).await);
@@ -116,10 +121,8 @@ impl Island {
     fn candidates(&self, directory: &Group) -> BTreeMap<NodeId, String> {
         let (groups, status) = (&self.0.dependencies.groups, directory.status());
         let me = groups.router().me();
-        let mut nodes = match groups.layout().ok().flatten() {
-            Some(layout) if layout.ports.contains_key(&me) => layout.ports.clone(),
-            _ => BTreeMap::from_iter(status.addresses),
-        };
+        let mut nodes = BTreeMap::from_iter(status.addresses);
+        nodes.extend(groups.layout().ok().flatten().iter().flat_map(|layout| layout.ports.clone()));
         nodes.retain(|node, _| *node != me);
         nodes
     }
@@ -127,7 +130,7 @@ impl Island {
     /// Sends decisions to one node whenever it is a neighbour, until it is dropped.
     async fn copy_to(&self, directory: &Group, port: &str, peer: (NodeId, String)) {
         let (neighbours, node) = (&self.0.neighbours, peer.0);
-        let mut spooled = neighbours.spooled.subscribe();
+        let (mut spooled, mut probe_interval) = (neighbours.spooled.subscribe(), CHECK_INTERVAL);
         // Few port nodes vote, and one that does introduces itself.
         let voters = directory.status().voters;
         if voters.contains(&node) && !voters.contains(&self.0.dependencies.groups.router().me()) {
@@ -153,7 +156,10 @@ impl Island {
                     neighbours.known.send_if_modified(|known| known.remove(&node).is_some());
                     neighbours.await_introduction(node).await;
                 }
-                Err(_) if before.is_none() => drop(timeout(PROBE_INTERVAL, neighbours.await_introduction(node)).await),
+                Err(_) if before.is_none() => {
+                    drop(timeout(probe_interval, neighbours.await_introduction(node)).await);
+                    probe_interval = PROBE_INTERVAL_MAX.min(probe_interval * 2);
+                }
                 Ok(CopyOutcome::NotNow) | Err(_) => {
                     if is_up {
                         tracing::warn!(%node, "another node of this port takes no copies of decisions; retrying");
@@ -175,7 +181,9 @@ impl Island {
                     bytes += event.as_ref().map_or(0, |it| it.payload.ciphertext.len());
                     events.extend(event.filter(|_| !injected("decisions-not-copied")));
                 }
-                Err(error) => tracing::error!(%error, "a spooled decision cannot be read, so it is not copied"),
+                Err(error) => {
+                    tracing::error!(event = "alarm", %error, "a spooled decision cannot be read, so it is not copied")
+                }
             }
             sequence = next;
             if bytes > BATCH_BYTES {
@@ -205,7 +213,7 @@ impl Island {
             return CopyOutcome::Stored;
         }
         for event in &mut events {
-            (event.header.node, event.header.code) = (router.me().0, Some(COPY.into()));
+            (event.header.node, event.header.code) = (router.me().0, Some(format!("{COPY_OF}{from}")));
         }
         let stored = join_all(events.into_iter().map(|event| self.record(event))).await;
         if stored.iter().all(Result::is_ok) { CopyOutcome::Stored } else { CopyOutcome::NotNow }

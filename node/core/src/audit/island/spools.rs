@@ -119,11 +119,11 @@ impl Spools {
 
     /// One event, from either device; None once it has been uploaded.
     pub async fn event(&self, sequence: u64) -> Result<Option<EventDraft>> {
-        let (usable, mut found) = (self.usable.lock().await, None);
+        let (usable, mut found, mut scanned) = (self.usable.lock().await, None, Ok(()));
         for device in usable.iter() {
-            scan(&**device, sequence, sequence + 1, |_, spooled, _| found = Some(spooled.event))?;
+            scanned = scanned.and(scan(&**device, sequence, sequence + 1, |_, spooled, _| found = Some(spooled.event)));
         }
-        Ok(found)
+        if found.is_some() { Ok(found) } else { scanned.map(|()| None) }
     }
 
     /// A device's contents, latest time and marks. None if it is new.

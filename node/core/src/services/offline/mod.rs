@@ -14,7 +14,7 @@ use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{NodeId, PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
 use model::base::limits::{COMMAND_BYTES_MAX, REQUEST_ID_MEMORY_MS};
 use model::base::time::UnixMillis;
-use model::cluster::island::{AnnexedDecision, Closed, DEFERRED, LaneDecision, carries_decision};
+use model::cluster::island::{AnnexedDecision, Closed, DEFERRED, LaneDecision};
 use model::keys::seal::{Scope, Sealed};
 use model::records::crossing::{Crossing, Way};
 use model::records::record::{RecordKind, Stamp};
@@ -63,7 +63,8 @@ impl Pending {
 /// it would fail every list that includes it.
 pub async fn store_copies(island: &Island, records: &Records, from: NodeId, mut copies: DecisionCopies) -> CopyOutcome {
     copies.events.retain(|event| {
-        let unreadable = |error: &ApiError| tracing::error!(%from, %error, "the copy of a decision cannot be read");
+        let unreadable =
+            |error: &ApiError| tracing::error!(event = "alarm", %from, %error, "the copy of a decision cannot be read");
         Pending::open(records, event.header.clone(), &event.payload).inspect_err(unreadable).is_ok()
     });
     island.store_copies(from, copies).await
@@ -111,16 +112,18 @@ impl OfflineDecisions {
     /// Makes an event durable: in an island's spools, or else in any audit log.
     async fn keep_decision_event(&self, admitted: &Admitted, event: EventDraft) -> Result<(), AuditError> {
         if let Some(island) = self.island.as_ref().filter(|_| admitted.on_island) {
-            let is_decision = carries_decision(&event.header);
-            island.record(event).await?;
-            if is_decision {
-                let _parked = admitted.park();
-                island.await_copies(admitted.left().unwrap_or_default() / 2).await;
-            }
-            return Ok(());
+            return island.record(event).await.map(drop);
         }
         let (_parked, left) = (admitted.park(), admitted.left().unwrap_or_default());
         tokio::time::timeout(left, self.pipeline.by_quorum(event)).await.unwrap_or(Err(AuditError::Late)).map(drop)
+    }
+
+    /// On an island, gives the port's other nodes a moment to store this node's decisions.
+    async fn await_copies(&self, admitted: &Admitted) {
+        if let Some(island) = self.island.as_ref().filter(|_| admitted.on_island) {
+            let _parked = admitted.park();
+            island.await_copies(admitted.left().unwrap_or_default() / 2).await;
+        }
     }
 
     /// Makes a decision durable in its event, and returns it. A retry returns what was stored the first time.
@@ -147,6 +150,7 @@ impl OfflineDecisions {
             return Err(refusal.into());
         }
         if let Some(earlier) = earlier {
+            self.await_copies(admitted).await;
             return Ok(earlier);
         }
         header.verdict = Verdict::Begun.number();
@@ -178,6 +182,7 @@ impl OfflineDecisions {
             _ => GroupError::Unknown { group: FIRST, reason: error.to_string() }.into(),
         };
         self.keep_decision_event(admitted, event).await.map_err(unknown)?;
+        self.await_copies(admitted).await;
         Ok(decision)
     }
 

@@ -1,5 +1,6 @@
 //! Checks a party's earlier crossings for recent refusals and open referrals.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use futures_util::future::join;
@@ -12,6 +13,9 @@ use raft::groups::Groups;
 use search::presented::Presented;
 
 use crate::gate::{Admitted, Gate};
+use crate::records::CROSSINGS;
+use crate::services::crossings::CrossingReader;
+use crate::services::crossings::sight::has_dataset;
 use crate::services::offline::{OfflineDecisions, Pending, PendingKey};
 use crate::services::primary::checks::report::{Finding, Gap, Report};
 use crate::services::primary::checks::{Check, Inspection, Stage};
@@ -26,6 +30,7 @@ const PENDING_MAX: usize = 256;
 pub struct HistoryCheck {
     pub(crate) gate: Arc<Gate>,
     pub(crate) groups: Groups,
+    pub(crate) crossings: Arc<CrossingReader>,
     pub(crate) pending: Arc<OfflineDecisions>,
 }
 
@@ -107,12 +112,22 @@ impl HistoryCheck {
             let found = self.pending.pending_decisions(admitted, reach, PendingKey::Traveller(way), PENDING_MAX).await;
             by_key.extend(found.into_iter().flat_map(|(decisions, _)| decisions));
         }
+        // A node cannot always tell which documents are enhanced ones, so a caller who may not see those is not told of
+        // any document that was shown at another port.
+        let (caller, with_documents) = (&admitted.caller, self.crossings.sees_enhanced_documents(admitted));
         let mut crossings = Vec::new();
-        for it in
-            newest.decisions.iter().chain(&by_key).filter(|it| it.header.agency == admitted.caller.agency.as_str())
-        {
-            let matching = it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
-            crossings.extend(matching.map(|(_, crossing)| (it.decided.at, crossing.clone())));
+        for it in newest.decisions.iter().chain(&by_key).filter(|it| it.header.agency == caller.agency.as_str()) {
+            for (_, crossing) in &it.decision.crossings {
+                let seen = match crossing.port == caller.port {
+                    true => Cow::Borrowed(crossing),
+                    false if !has_dataset(admitted, CROSSINGS) => continue,
+                    false if with_documents => Cow::Borrowed(crossing),
+                    false => Cow::Owned(Crossing { document: None, ..crossing.clone() }),
+                };
+                if wanted.iter().any(|wanted| wanted.is(&seen)) {
+                    crossings.push((it.decided.at, seen.into_owned()));
+                }
+            }
         }
         crossings
     }

@@ -85,9 +85,12 @@ fn a_node_shows_and_delivers_the_decisions_of_a_neighbour_that_never_returns() {
     airport.cluster.cut_off(lost);
 
     // The refusal must be found behind more decisions than a lane reads of its port.
-    for number in 0..260 {
-        airport.decide(remaining, &traveller("Mia Solano", &format!("Q{number:07}")), "withdrawn");
-    }
+    let work_a_lane = |lane: usize| {
+        for number in 0..26 {
+            airport.decide(remaining, &traveller("Mia Solano", &format!("Q{lane}{number:06}")), "withdrawn");
+        }
+    };
+    std::thread::scope(|scope| (0..10).for_each(|lane| drop(scope.spawn(move || work_a_lane(lane)))));
     assert_eq!(airport.reasons(remaining, &refused), json!(["recent-refusal"]));
     assert_eq!(airport.reasons(remaining, &referred), json!(["open-inspection"]));
     assert_eq!(airport.reasons(remaining, &traveller("Leo Brandt", "S3456789")), json!([]));

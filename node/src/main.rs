@@ -112,7 +112,8 @@ struct Flags {
     #[arg(value_parser = clap::value_parser!(u64).range(1..=1_048_576))]
     journal_mib: u64,
     /// Another port whose lanes use this node; in a sharded cluster, the node keeps that port's sessions ready for an outage (repeatable)
-    #[arg(long, value_name = "CODE", value_parser = |code: &str| PortId::new(code).map_err(|error| error.reason))]
+    #[arg(long, value_name = "CODE", value_delimiter = ',')]
+    #[arg(value_parser = |code: &str| PortId::new(code).map_err(|error| error.reason))]
     serves_port: Vec<PortId>,
 }
 

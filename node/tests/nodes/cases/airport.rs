@@ -7,8 +7,11 @@ use super::*;
 use crate::cluster::people::Person;
 use crate::cluster::{DEADLINE, eventually};
 use crate::shards::OPERATOR;
+use crate::shards::ports::calls;
 
 const NODES: [usize; 2] = [4, 5];
+/// A second port that the nodes serve.
+const NEARBY: &str = "2506";
 
 struct Airport {
     cluster: Cluster,
@@ -16,25 +19,36 @@ struct Airport {
 }
 
 impl Airport {
-    /// The nodes have the code `port_code`. The officer's session is at port 2404.
-    fn start(port_code: &'static str, served: &[&str]) -> Self {
+    /// The nodes and the officer's session are at port 2404.
+    fn start(served: &[&str]) -> Self {
         let officer = [PrimaryQuery, CrossingRecord, SecondaryInspect, QueryHistory, RecordView, RecordList];
-        let mut cluster = Cluster::staffed_by(&[
-            ("ann", General, &officer, Dataset::ALL),
-            ("chief", Supervisor, &[IslandAuthorise, ClusterStatus], Dataset::ALL),
-            (OPERATOR.0, General, OPERATOR.1, Dataset::ALL),
-        ]);
+        let mut cluster = Cluster::staffed_also_at(
+            &[NEARBY],
+            &[
+                ("bo", General, &officer, &[Dataset::Tecs]),
+                ("ann", General, &officer, Dataset::ALL),
+                ("chief", Supervisor, &[IslandAuthorise, ClusterStatus], Dataset::ALL),
+                (OPERATOR.0, General, OPERATOR.1, Dataset::ALL),
+            ],
+        );
         cluster.spools = Vec::from_iter(std::iter::repeat_with(MemoryEngine::default).take(4));
-        cluster.port_code = port_code;
         cluster.options.served_ports = served.iter().map(|code| model::base::ids::PortId::new(code).unwrap()).collect();
         let cluster = cluster.grown(0, 2);
         let until = cluster.clock(1).now().after(3_600_000).rfc3339_seconds();
         User::signed_on(&cluster, "chief").call("Islands/Authorise", json!({"port": "2404", "until": until}));
+        let chief = Self::nearby(&cluster, 1, "chief", &cluster.signed_on_at("chief", NEARBY));
+        cluster
+            .call_json(chief.channel(), &chief, "Islands/Authorise", json!({"port": NEARBY, "until": until}))
+            .unwrap();
         let airport = Self { session: cluster.signed_on("ann"), cluster };
         for node in NODES {
             airport.await_status(node, |it| it["spools"] == "ready" && it["authorisations"] != json!([]));
         }
         airport
+    }
+
+    fn nearby(cluster: &Cluster, node: usize, user: &str, session: &str) -> Person {
+        Person::new(&cluster.channel_with(node as u64, None), user).in_session(session, "test").at_station(NEARBY)
     }
 
     fn await_status(&self, node: usize, condition: impl Fn(&Value) -> bool) {
@@ -77,7 +91,7 @@ impl Airport {
 
 #[test]
 fn a_node_shows_and_delivers_the_decisions_of_a_neighbour_that_never_returns() {
-    let (mut airport, [lost, remaining]) = (Airport::start("2404", &[]), NODES);
+    let (mut airport, [lost, remaining]) = (Airport::start(&[]), NODES);
     airport.lose_the_link();
     let (refused, referred) = (traveller("Rune Halvard", "P7654321"), traveller("Ann Lee", "R2345678"));
     let encounters = [airport.decide(lost, &refused, "refused"), airport.decide(lost, &referred, "referred")];
@@ -105,17 +119,21 @@ fn a_node_shows_and_delivers_the_decisions_of_a_neighbour_that_never_returns() {
 }
 
 #[test]
-#[ignore = "long: scripts/test --full"]
-fn a_served_ports_session_works_offline_at_a_node_that_it_never_used() {
-    let (airport, [first, second]) = (Airport::start("0901", &["2404"]), NODES);
-    // The query that is counted first may have begun before the sign-in, and a late one is sent twice.
-    for node in NODES {
-        let before = crate::shards::ports::calls(&airport.cluster, node, "query");
-        eventually(|| (crate::shards::ports::calls(&airport.cluster, node, "query") >= before + 3).then_some(()));
-    }
+fn a_served_port_keeps_its_sessions_and_shows_the_other_ports_refusals_to_those_who_see_crossings() {
+    let (airport, [first, second]) = (Airport::start(&[NEARBY]), NODES);
+    let cluster = &airport.cluster;
+    let [ann, bo] =
+        ["ann", "bo"].map(|user| Airport::nearby(cluster, second, user, &cluster.signed_on_at(user, NEARBY)));
+    // The query that is counted first may have begun before the sign-ins, and a late one is sent twice.
+    let before = calls(cluster, second, "query");
+    eventually(|| (calls(cluster, second, "query") >= before + 3).then_some(()));
     airport.lose_the_link();
-    let refused = traveller("Rune Halvard", "P7654321");
+    let refused = json!({"name": "Rune Halvard", "birth_date": "1969-02-03", "document": "P7654321"});
     airport.decide(first, &refused, "refused");
     airport.await_status(second, |it| it["decisions_spooled"] == 1);
-    assert_eq!(airport.reasons(second, &refused), json!(["recent-refusal"]));
+    let reasons = |officer: &Person| {
+        let request = json!({"lane": "1", "travellers": [refused]});
+        cluster.call_json(officer.channel(), officer, "Primary/Inspect", request).unwrap()["verdict"]["reasons"].take()
+    };
+    assert_eq!([reasons(&ann), reasons(&bo)], [json!(["recent-refusal"]), json!([])]);
 }

@@ -178,9 +178,14 @@ impl Cluster {
 
     /// A gated cluster whose users each have a category, functions and datasets.
     pub fn staffed_by(staff: &[(&str, Category, &[Function], &[Dataset])]) -> Self {
+        Self::staffed_also_at(&[], staff)
+    }
+
+    /// The same, with further stations for every user.
+    pub fn staffed_also_at(stations: &[&str], staff: &[(&str, Category, &[Function], &[Dataset])]) -> Self {
         let (cluster, now) = (Self::gated(), SystemClock.now());
         let staff = staff.iter().map(|(id, category, functions, datasets)| Profile {
-            stations: BTreeSet::from([caller(id).port]),
+            stations: stations.iter().map(|code| PortId::new(code).unwrap()).chain([caller(id).port]).collect(),
             datasets: datasets.iter().copied().collect(),
             ..founder(id, *category, functions, now)
         });
@@ -248,9 +253,16 @@ impl Cluster {
 
     /// Begins a session by any log-on path, without checking its factors.
     pub fn signed_on_by(&self, who: &str, path: LogOnPath) -> String {
+        self.begin_session(caller(who), path)
+    }
+
+    pub fn signed_on_at(&self, who: &str, station: &str) -> String {
+        self.begin_session(Caller { port: PortId::new(station).unwrap(), ..caller(who) }, LogOnPath::Certificate)
+    }
+
+    fn begin_session(&self, caller: Caller, path: LogOnPath) -> String {
         let (handle, request) = ([SystemEntropy.sixteen(), SystemEntropy.sixteen()].concat(), new_id());
         let handle: Handle = handle.try_into().unwrap();
-        let caller = caller(who);
         let header = EventHeader::new(EventKind::LogOn, request, &caller, SystemClock.now());
         let session = BeginSession {
             handle: digest_of(&handle),

@@ -71,10 +71,20 @@ impl CrossingReader {
         if let Some(recheck) = admitted.recheck {
             return recheck.sees_enhanced_documents;
         }
+        self.would_open_own(admitted, true)
+    }
+
+    /// Whether the policies let the caller see the crossings of their own agency. Unlike the request's grants, this
+    /// also holds on an island.
+    pub(super) fn sees_own_crossings(&self, admitted: &Admitted) -> bool {
+        self.would_open_own(admitted, false)
+    }
+
+    fn would_open_own(&self, admitted: &Admitted, enhanced_document: bool) -> bool {
         let (user, agency) = (&admitted.caller.user, &admitted.caller.agency);
         let level = AccessLevel::One;
         let labels = Labels::new(CROSSINGS, agency, level, &[], user);
-        let object = Object { labels, level, creator: user.clone(), enhanced_document: true, owner_approves: false };
+        let object = Object { labels, level, creator: user.clone(), enhanced_document, owner_approves: false };
         self.gate.would_open(admitted, object)
     }
 

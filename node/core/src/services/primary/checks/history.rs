@@ -13,9 +13,7 @@ use raft::groups::Groups;
 use search::presented::Presented;
 
 use crate::gate::{Admitted, Gate};
-use crate::records::CROSSINGS;
 use crate::services::crossings::CrossingReader;
-use crate::services::crossings::sight::has_dataset;
 use crate::services::offline::{OfflineDecisions, Pending, PendingKey};
 use crate::services::primary::checks::report::{Finding, Gap, Report};
 use crate::services::primary::checks::{Check, Inspection, Stage};
@@ -115,12 +113,12 @@ impl HistoryCheck {
         // A node cannot always tell which documents are enhanced ones, so a caller who may not see those is not told of
         // any document that was shown at another port.
         let (caller, with_documents) = (&admitted.caller, self.crossings.sees_enhanced_documents(admitted));
-        let mut crossings = Vec::new();
+        let (with_other_ports, mut crossings) = (self.crossings.sees_own_crossings(admitted), Vec::new());
         for it in newest.decisions.iter().chain(&by_key).filter(|it| it.header.agency == caller.agency.as_str()) {
             for (_, crossing) in &it.decision.crossings {
                 let seen = match crossing.port == caller.port {
                     true => Cow::Borrowed(crossing),
-                    false if !has_dataset(admitted, CROSSINGS) => continue,
+                    false if !with_other_ports => continue,
                     false if with_documents => Cow::Borrowed(crossing),
                     false => Cow::Owned(Crossing { document: None, ..crossing.clone() }),
                 };

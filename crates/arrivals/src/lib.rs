@@ -1,0 +1,1 @@
+//! Reads the notices of vessels (eNOAD) and private aircraft (eAPIS), and writes their acknowledgements.

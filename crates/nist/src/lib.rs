@@ -1,0 +1,1 @@
+//! Reads and writes the biographic and face records of ANSI/NIST-ITL.

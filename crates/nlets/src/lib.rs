@@ -1,0 +1,1 @@
+//! Writes law enforcement queries, and reads their replies and rap sheets.

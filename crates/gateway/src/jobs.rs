@@ -7,7 +7,6 @@ use std::time::Duration;
 use client::v1;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use model::access::interface::Transport;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -16,6 +15,7 @@ use crate::fault::Fault;
 use crate::link::Link;
 use crate::outbound::{boarding, feed};
 use crate::state::Job;
+use crate::wire::Carriage;
 use crate::{federation, inbound, replay};
 
 /// A failed query job counts as recovered once it has run for this long without failing again.
@@ -32,7 +32,7 @@ impl Jobs {
     pub fn start(link: &Arc<Link>, lease: &v1::InterfaceLease, until: Instant) -> Self {
         let declared = &link.declaration;
         let wanted = [
-            (Job::Inbound, !declared.inbound.is_empty() && link.transport != Transport::Https),
+            (Job::Inbound, !declared.inbound.is_empty() && link.transport != Carriage::Https),
             (Job::Outbound, !declared.outbound.is_empty()),
             (Job::Queries, declared.query.is_some()),
             (Job::Replay, true),
@@ -78,8 +78,13 @@ async fn expiry(until: watch::Receiver<Instant>) {
 async fn run(link: Arc<Link>, job: Job, mut position: feed::Position) {
     loop {
         let attempt = match job {
-            Job::Inbound if link.transport == Transport::Amqp => inbound::queue::run(&link).boxed(),
-            Job::Inbound => inbound::files::run(&link).boxed(),
+            Job::Inbound => match link.transport {
+                Carriage::Https => return,
+                Carriage::Folder => inbound::files::run(&link).boxed(),
+                Carriage::Amqp => inbound::queue::run(&link).boxed(),
+                Carriage::Sftp => async { Err(Fault::Setup("sftp is not filled in yet")) }.boxed(),
+                Carriage::Amqp1 => async { Err(Fault::Setup("amqp-1.0 is not filled in yet")) }.boxed(),
+            },
             Job::Outbound if link.is_carrier() => boarding::run(&link).boxed(),
             Job::Outbound => feed::run(&link, &mut position).boxed(),
             Job::Replay => replay::run(&link, position.epoch).boxed(),

@@ -5,19 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Credentials, ErrorKind, v1};
-use model::access::interface::Transport;
 use model::base::error::RefusalCode;
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::fault::{Fault, blocking};
-use crate::format::Format;
 use crate::gateway::{DRAIN, Gateway};
 use crate::jobs::Jobs;
 use crate::link::{Link, one_line};
 use crate::outbound::boarding;
 use crate::secrets::Secrets;
 use crate::state::{Counts, Job, State, lock};
+use crate::wire::{Carriage, Wire};
 
 /// The longest interval between lease renewals. It also bounds how long a changed declaration goes unnoticed.
 const RENEW_AT_LEAST_EVERY: Duration = Duration::from_secs(5);
@@ -89,7 +88,7 @@ impl LeaseKeeper {
             Some(unchanged) => unchanged,
             None => {
                 self.jobs = None;
-                let known = Format::named(&declaration.format).zip(Transport::from_code(&declaration.transport));
+                let known = Wire::named(&declaration.format).zip(Carriage::named(&declaration.transport));
                 let (format, transport) = known.ok_or(Fault::Setup("the format or transport needs a newer gateway"))?;
                 let (gateway, state, boarding_order) = (self.gateway.clone(), self.state.clone(), Default::default());
                 Arc::new(Link { gateway, state, client, declaration, secrets, format, transport, boarding_order })

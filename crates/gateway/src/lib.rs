@@ -25,6 +25,7 @@ mod replay;
 mod secrets;
 mod server;
 mod state;
+mod wire;
 
 pub use proto::transport::Listener;
 

@@ -4,18 +4,18 @@ use std::path::Path;
 use std::sync::Arc;
 
 use client::{Client, ClientError, v1};
-use model::access::interface::{Direction, Transport};
+use model::access::interface::Direction;
 use model::base::ids::to_hex;
 use sha2::{Digest, Sha256};
 
 use crate::backoff;
 use crate::fault::{Fault, blocking};
 use crate::folder::Folder;
-use crate::format::Format;
 use crate::gateway::Gateway;
 use crate::https::Endpoint;
 use crate::secrets::Secrets;
 use crate::state::{Job, State};
+use crate::wire::{Carriage, Wire};
 
 const REASON_CHARS_MAX: usize = 400;
 
@@ -26,8 +26,8 @@ pub struct Link {
     pub client: Client,
     pub declaration: v1::Interface,
     pub secrets: Arc<Secrets>,
-    pub format: Format,
-    pub transport: Transport,
+    pub format: Wire,
+    pub transport: Carriage,
     /// Held from reading a boarding result until it is in the folder or queue, so that an older result is never
     /// delivered after a newer one.
     pub boarding_order: tokio::sync::Mutex<()>,
@@ -40,7 +40,7 @@ impl Link {
 
     /// A carrier gets the boarding results of its own travellers, and never the feed of manifests.
     pub fn is_carrier(&self) -> bool {
-        self.format == Format::Edifact && !self.declaration.inbound.is_empty()
+        self.format.has_manifests() && !self.declaration.inbound.is_empty()
     }
 
     /// The file with the CAs of the partner's server or broker.

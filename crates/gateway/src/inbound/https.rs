@@ -11,7 +11,6 @@ use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::{Body, Incoming};
 use hyper::header::{ALLOW, AUTHORIZATION, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use hyper::{Method, Request, StatusCode};
-use model::access::interface::Transport;
 use proto::transport::BoxFuture;
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -21,6 +20,7 @@ use crate::fault::Fault;
 use crate::gateway::Gateway;
 use crate::link::Link;
 use crate::state::lock;
+use crate::wire::Carriage;
 
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -60,7 +60,7 @@ fn authenticate(gateway: &Gateway, request: &Request<Incoming>) -> Result<Arc<Li
     let state = state.ok_or((StatusCode::UNAUTHORIZED, "the interface or the bearer token is unknown"))?;
     let link =
         state.current().link.upgrade().ok_or((StatusCode::SERVICE_UNAVAILABLE, "the interface is not running"))?;
-    if link.transport != Transport::Https || link.declaration.inbound.is_empty() {
+    if link.transport != Carriage::Https || link.declaration.inbound.is_empty() {
         return Err((StatusCode::FORBIDDEN, "the interface does not receive over HTTPS"));
     }
     Ok(link)

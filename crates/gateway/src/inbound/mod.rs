@@ -15,6 +15,7 @@ use serde::Serialize;
 use crate::fault::{Fault, blocking};
 use crate::link::{Link, id_of};
 use crate::outbound::Outlet;
+use crate::wire::Wire;
 
 pub const MESSAGE_BYTES_MAX: usize = crate::format::BYTES_MAX;
 const TOO_LARGE: &str = "the message is larger than 8 MiB";
@@ -63,7 +64,10 @@ impl<'a> Intake<'a> {
 
     pub async fn message(mut self, body: Bytes) -> Result<Receipt, Fault> {
         if self.link.is_carrier() {
-            return self.manifest(body).await;
+            return match self.link.format {
+                Wire::Enoad | Wire::Eapis => Err(Fault::Setup("enoad and eapis are not filled in yet")),
+                Wire::Items(_) | Wire::NistItl => self.manifest(body).await,
+            };
         }
         let (format, bytes) = (self.link.format, body.clone());
         match blocking(move || format.decode(&bytes)).await? {

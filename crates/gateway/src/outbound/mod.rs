@@ -6,12 +6,12 @@ pub mod feed;
 use std::time::Duration;
 
 use lapin::BasicProperties;
-use model::access::interface::Transport;
 
 use crate::amqp::{Broker, short};
 use crate::fault::Fault;
 use crate::https::Endpoint;
 use crate::link::Link;
+use crate::wire::Carriage;
 
 /// The pause after a read that found nothing to send.
 const POLL_EVERY: Duration = Duration::from_millis(500);
@@ -33,9 +33,11 @@ impl<'a> Outlet<'a> {
     pub async fn send(&mut self, id: &str, body: &[u8], items: usize) -> Result<(), Fault> {
         let link = self.link;
         match link.transport {
-            Transport::Https => self.post(id, body).await?,
-            Transport::Amqp => self.publish(id, body).await?,
-            Transport::Folder => {
+            Carriage::Https => self.post(id, body).await?,
+            Carriage::Amqp => self.publish(id, body).await?,
+            Carriage::Amqp1 => return Err(Fault::Setup("amqp-1.0 is not filled in yet")),
+            Carriage::Sftp => return Err(Fault::Setup("sftp is not filled in yet")),
+            Carriage::Folder => {
                 let (name, body, now) =
                     (format!("{id}.{}", link.format.extension()), body.to_vec(), link.gateway.stamp());
                 link.in_folder(move |folder| folder.send(&name, &body, now)).await?;

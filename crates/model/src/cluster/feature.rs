@@ -209,5 +209,7 @@ features! {
         DecisionCopies,
         /// Every portal ends idle sessions itself. Portals are upgraded before the raise to this level.
         PortalIdleLimits,
+        /// Interfaces with partners' own formats, transports and query protocols.
+        Dialects,
     }
 }

@@ -5,6 +5,7 @@ use crate::access::function::Function;
 use crate::access::interface::Declaration;
 use crate::access::proposal::Bundle;
 use crate::access::screening_profile::needs_no_attestation;
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::command::Command;
 use crate::command::later::Later;
@@ -80,6 +81,9 @@ pub(super) fn of_move(moves: &MoveSlots) -> Disk {
 }
 
 pub(super) fn of_interface(declaration: &Declaration) -> Level {
+    if declaration.dialects().next().is_some() {
+        return Feature::Dialects.level();
+    }
     if declaration.compares_faces() { Level::NATIONAL } else { Level::INTERFACES }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::access::interface::{
-    DataType, Declaration, FACE, Format, ItemKind, Query, QueryProtocol, QueryService, Transport,
+    DataType, Declaration, Dialect, FACE, Format, ItemKind, Query, QueryProtocol, QueryService, Setting, Transport,
 };
 use model::base::error::Invalid;
 use model::base::ids::{AgencyId, AgreementId, UserId};
@@ -26,10 +26,15 @@ fn types_from(field: &str, codes: Vec<String>) -> Result<BTreeSet<DataType>, Inv
     codes.into_iter().map(|code| coded!(DataType, field, code)).collect()
 }
 
+fn unknown(setting: Setting) -> Invalid {
+    Invalid::new(setting.field(), format!("unknown code; use one of {}", setting.codes().join(", ")))
+}
+
 fn query_from(message: v1::InterfaceQuery) -> Result<Query, Invalid> {
     Ok(Query {
         service: coded!(QueryService, "query.service", message.service)?,
-        protocol: coded!(QueryProtocol, "query.protocol", or(message.protocol, "adapter"))?,
+        protocol: QueryProtocol::from_code(&or(message.protocol, "adapter"))
+            .ok_or_else(|| unknown(Setting::Protocol))?,
         deadline_ms: if message.deadline_ms == 0 { DEADLINE_DEFAULT_MS } else { message.deadline_ms },
     })
 }
@@ -47,9 +52,25 @@ fn with_stored_service(mut message: v1::Interface) -> Result<v1::Interface, Inva
     Ok(message)
 }
 
+/// Converts each dialect to its stored form: a released value, and a marker in `fields`.
+fn with_stored_dialects(mut message: v1::Interface) -> Result<v1::Interface, Invalid> {
+    if message.fields.iter().any(|it| Dialect::of_marker(it).is_some()) {
+        return Err(Invalid::new("fields", "must be dotted paths, such as names.full".into()));
+    }
+    let protocol = message.query.as_mut().map(|query| (Setting::Protocol, &mut query.protocol));
+    let settings = [(Setting::Format, &mut message.format), (Setting::Transport, &mut message.transport)];
+    for (setting, code) in settings.into_iter().chain(protocol) {
+        if let Some(dialect) = setting.dialect(code) {
+            *code = dialect.base().into();
+            message.fields.push(dialect.marker());
+        }
+    }
+    Ok(message)
+}
+
 /// Converts and validates a declaration.
 pub fn declaration_from(message: v1::Interface) -> Result<Declaration, Invalid> {
-    let message = with_stored_service(message)?;
+    let message = with_stored_dialects(with_stored_service(message)?)?;
     let system = optional(message.system).map(|it| UserId::new(&it)).transpose();
     let declaration = Declaration {
         name: message.name,
@@ -61,8 +82,8 @@ pub fn declaration_from(message: v1::Interface) -> Result<Declaration, Invalid> 
         outbound: types_from("outbound", message.outbound)?,
         kinds: message.kinds.into_iter().map(|code| coded!(ItemKind, "kinds", code)).collect::<Result<_, _>>()?,
         fields: message.fields.into_iter().collect(),
-        format: coded!(Format, "format", or(message.format, "json"))?,
-        transport: coded!(Transport, "transport", or(message.transport, "https"))?,
+        format: Format::from_code(&or(message.format, "json")).ok_or_else(|| unknown(Setting::Format))?,
+        transport: Transport::from_code(&or(message.transport, "https")).ok_or_else(|| unknown(Setting::Transport))?,
         address: message.address,
         queue: message.queue,
         exchange: message.exchange,
@@ -93,9 +114,9 @@ pub fn declaration_to(it: &Declaration) -> v1::Interface {
         inbound: codes(&it.inbound),
         outbound: codes(&it.outbound),
         kinds: codes(&it.kinds),
-        fields: if it.compares_faces() { Vec::new() } else { codes(&it.fields) },
-        format: it.format.to_string(),
-        transport: it.transport.to_string(),
+        fields: if it.compares_faces() { Vec::new() } else { codes(&*it.paths()) },
+        format: it.code(Setting::Format).into(),
+        transport: it.code(Setting::Transport).into(),
         address: it.address.clone(),
         queue: it.queue.clone(),
         exchange: it.exchange.clone(),
@@ -103,11 +124,72 @@ pub fn declaration_to(it: &Declaration) -> v1::Interface {
         max_age_seconds: it.max_age_seconds,
         query: it.query.map(|query| v1::InterfaceQuery {
             service: if it.compares_faces() { FACE.into() } else { query.service.to_string() },
-            protocol: query.protocol.to_string(),
+            protocol: it.code(Setting::Protocol).into(),
             deadline_ms: query.deadline_ms,
         }),
         enabled: it.enabled,
         level: it.level.to_string(),
         change_limit: it.change_limit,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn message(format: &str, transport: &str, address: &str, data_type: &str) -> v1::Interface {
+        v1::Interface {
+            name: "partner".into(),
+            partner: "USCG".into(),
+            inbound: vec![data_type.into()],
+            outbound: vec![data_type.into()],
+            format: format.into(),
+            transport: transport.into(),
+            address: address.into(),
+            level: "1".into(),
+            ..Default::default()
+        }
+    }
+
+    fn queried(service: &str, protocol: &str) -> v1::Interface {
+        let query = v1::InterfaceQuery { service: service.into(), protocol: protocol.into(), deadline_ms: 3_000 };
+        v1::Interface { query: Some(query), outbound: Vec::new(), ..message("json", "https", "", "lookout") }
+    }
+
+    #[test]
+    fn a_dialect_is_stored_as_a_marker_that_the_api_hides() {
+        let narrowed = v1::Interface { fields: vec!["names".into()], ..message("nist-itl", "folder", "a", "lookout") };
+        for (sent, stored) in [
+            (message("enoad", "sftp", "sftp://h:2222/a/b", "apis"), "edifact folder format=enoad transport=sftp"),
+            (message("eapis", "amqp-1.0", "amqps://h", "apis"), "edifact amqp format=eapis transport=amqp-1.0"),
+            (message("csv", "sftp", "", "screening"), "csv folder transport=sftp"),
+            (narrowed, "json folder format=nist-itl names"),
+            (queried("nlets", "nlets-xml"), "json https query.protocol=nlets-xml"),
+            (queried("ncic", "ncic-text"), "json https query.protocol=ncic-text"),
+        ] {
+            let it = declaration_from(sent.clone()).expect(stored);
+            assert_eq!(format!("{} {} {}", it.format, it.transport, codes(&it.fields).join(" ")), stored);
+            assert_eq!(declaration_to(&it), sent);
+        }
+    }
+
+    #[test]
+    fn a_misused_dialect_names_its_field() {
+        let vessel = || message("enoad", "https", "", "apis");
+        for (expected, bad) in [
+            ("format: enoad cannot carry lookout", message("enoad", "https", "", "lookout")),
+            ("format: nist-itl cannot carry apis", message("nist-itl", "https", "", "apis")),
+            ("format: unknown code; use one of json, csv, edifact, niem, enoad,", message("sftp", "https", "", "apis")),
+            ("inbound: must be apis", v1::Interface { inbound: Vec::new(), ..vessel() }),
+            ("fields: must be dotted", v1::Interface { fields: vec!["format=enoad".into()], ..vessel() }),
+            ("exchange: is not", v1::Interface { exchange: "x".into(), ..message("json", "amqp-1.0", "", "lookout") }),
+            ("address: must be sftp://", message("json", "sftp", "a/b", "lookout")),
+            ("address: must be a relative", message("json", "folder", "sftp://h/a", "lookout")),
+            ("query.protocol: must be adapter", queried("face", "nlets-xml")),
+            ("query.protocol: has no requests", queried("personnel", "ncic-text")),
+        ] {
+            let Invalid { field, reason } = declaration_from(bad).expect_err(expected);
+            assert!(format!("{field}: {reason}").starts_with(expected), "{field}: {reason}");
+        }
     }
 }

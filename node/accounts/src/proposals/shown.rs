@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
-use model::access::interface::QueryService;
+use model::access::interface::{QueryService, Setting};
 use model::access::proposal::{Bundle, Partner, Replacement, fingerprint};
 use model::access::trust_roots::Root;
 use model::base::time::UnixMillis;
@@ -204,7 +204,7 @@ fn of_partner(partner: &Partner) -> Vec<String> {
     for it in &partner.interfaces {
         let verb = if it.enabled { "Enable" } else { "Declare, disabled," };
         let address = if it.address.is_empty() { String::new() } else { format!(" at {}", it.address) };
-        sentences.push(format!("{verb} the {} interface {}{address}.", it.transport, it.name));
+        sentences.push(format!("{verb} the {} interface {}{address}.", it.code(Setting::Transport), it.name));
         if it.compares_faces() {
             sentences.push(format!("Officers can then send travellers' photographs to {} for comparison.", it.name));
         } else if it.enabled

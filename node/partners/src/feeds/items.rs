@@ -180,7 +180,7 @@ impl<'a> Items<'a> {
 
     async fn upsert(&mut self, record: &StoredRecord, revision: Revision) -> Result<(), ApiError> {
         let mut data = Box::pin(self.service.item_data(self.link, record, revision)).await?;
-        keep(&mut data, &self.link.declaration.fields);
+        keep(&mut data, &self.link.declaration.paths());
         let data = data.to_string();
         self.page.show(&self.service.records, record, data.len())?;
         self.push(Operation::Upsert, record.header.id, &record.header.owner, revision, data);

@@ -121,7 +121,7 @@ impl Scope {
         let is_carrier = partner::is_carrier(declaration);
         let types = declaration.outbound.iter().copied().filter(|it| !is_carrier || *it != DataType::Apis);
         let carries = types.flat_map(|it| declaration.kinds_of(it).map(move |kind| (it, kind))).collect();
-        let fields = Sha256::digest(Vec::from_iter(declaration.fields.iter().cloned()).join(" ")).into();
+        let fields = Sha256::digest(Vec::from_iter(declaration.paths().iter().cloned()).join(" ")).into();
         Self { interface: declaration.name.clone(), rights, carries, fields, until: None }
     }
 

@@ -105,7 +105,8 @@ fn check_operator(admitted: &Admitted) -> Result<()> {
 /// every item.
 fn check_fields(declaration: &Declaration) -> Result<()> {
     let kinds = || declaration.outbound.iter().flat_map(|it| declaration.kinds_of(*it));
-    match declaration.fields.iter().find(|path| !kinds().any(|kind| has_path(kind, path))) {
+    let paths = declaration.paths();
+    match paths.iter().find(|path| !kinds().any(|kind| has_path(kind, path))) {
         Some(path) => Err(Invalid::new("fields", format!("no outbound data type has the field {path}")).into()),
         None => Ok(()),
     }

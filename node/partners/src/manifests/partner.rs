@@ -16,7 +16,8 @@ use crate::interfaces::json::read;
 use crate::manifests::ManifestService;
 use crate::manifests::submit::Origin;
 
-/// Whether an interface is a carrier's. It is sent boarding results, and never manifests.
+/// Whether an interface is a carrier's. It is sent boarding results, and never manifests. The formats `enoad` and
+/// `eapis` are stored as EDIFACT, so their senders are carriers too.
 pub(crate) fn is_carrier(declaration: &Declaration) -> bool {
     declaration.format == Format::Edifact && declaration.inbound.contains(&DataType::Apis)
 }

@@ -57,3 +57,20 @@ fn two_people_start_or_redirect_an_interface_and_one_person_or_the_end_of_its_ag
     let all = manager.call("Interfaces/List", json!({}));
     assert_eq!(each(&each(&all["interfaces"], "status"), "state"), json!(["no-agreement", "no-gateway"]));
 }
+
+#[test]
+fn a_gateway_gets_the_declared_dialects_and_two_interfaces_cannot_share_an_sftp_folder() {
+    let hub = Hub::start(&[]);
+    let system = hub.agree("ATF", "isa", json!({}));
+    let on_server = |name: &str, address: &str| {
+        json!({"name": name, "partner": "ATF", "outbound": ["lookout"], "format": "nist-itl", "transport": "sftp",
+               "address": address})
+    };
+    hub.declare(on_server("first", "sftp://files.example/drop"));
+    let lease = system.call("Exchange/Lease", json!({"interface": "first", "holder": "a", "seconds": 300}));
+    let leased = &lease["interface"];
+    assert_eq!((&leased["format"], &leased["transport"]), (&json!("nist-itl"), &json!("sftp")));
+    assert!(leased["fields"].as_array().is_none_or(Vec::is_empty), "{leased}");
+    let second = declaration(on_server("second", "sftp://FILES.example:22/drop"));
+    hub.user("manager").fails("Interfaces/Put", json!({"interface": second}), "in use by the interface first");
+}

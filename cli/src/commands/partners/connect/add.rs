@@ -8,7 +8,7 @@ use cli_base::system::{SystemClock, SystemEntropy};
 use client::v1::propose_request::Bundle;
 use model::access::api_key::digest_of;
 use model::access::function::Function;
-use model::access::interface::{Declaration, Transport};
+use model::access::interface::{Declaration, Dialect, Setting, Transport};
 use model::base::ids::to_hex;
 use model::base::time::Clock;
 use serde::Serialize;
@@ -35,12 +35,16 @@ JSON: {"proposal","state","summary","changes","needs","agency","template","id","
 Examples:
   portcullis partner add BANK --template screening --authority "31 CFR 501"
   portcullis partner add AIR --template carrier
+  portcullis partner add SEA --template carrier --format enoad --address sftp://files.sea.example/drop
   portcullis partner add POLICE --template feed --kind state --inbound lookout
   portcullis partner add NORTH --template federated --kind foreign --address https://portal.north.example \
     --protocol portcullis --token-file north.key"#;
 
 const FEDERATED: &str = "Warning: once this is approved, no traveller gets GO until the partner answers, and only officers \
                          with ncic-query can ask it. Certify them first. To stop it, run `portcullis partner interface disable";
+
+const SIGN_IN: &str = "The gateway also needs its credentials for that server. The manual's page on the gateway names \
+                       their files.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -92,7 +96,7 @@ pub(super) async fn run(globals: &Globals, args: &Args) -> Result<(), CliError> 
         note(format!("warning: {error}"));
         Vec::new()
     });
-    let folder = declaration.filter(|it| it.transport == Transport::Folder);
+    let folder = declaration.filter(|it| it.transport == Transport::Folder && !uses_sftp(it));
     let gateway = site.gateway_url.as_ref().filter(|_| secrets.inbound_token.is_some());
     let added = Added {
         progress,
@@ -110,6 +114,10 @@ pub(super) async fn run(globals: &Globals, args: &Args) -> Result<(), CliError> 
         id,
     };
     globals.output.show(&added, |added| added.to_text(plan, declaration, &secrets))
+}
+
+fn uses_sftp(declaration: &Declaration) -> bool {
+    declaration.dialect(Setting::Transport) == Some(Dialect::Sftp)
 }
 
 /// Where the gateway's secrets go, if it needs any and this machine has its directory.
@@ -133,6 +141,7 @@ impl Added {
             Some(self.progress.headline()),
             Some(format!("{} needs the following. Secrets are shown only now.\n  {}", self.agency, needs.join("\n  "))),
             declaration.map(|_| self.for_gateway(secrets)),
+            declaration.filter(|it| it.transport == Transport::Amqp || uses_sftp(it)).map(|_| SIGN_IN.to_string()),
             plan.lanes_wait().then(|| format!("{FEDERATED} {}`.", self.id)),
             self.progress.next_step(),
             Some(format!("Then check the connection:\n  portcullis partner test {}", self.agency)),
@@ -152,14 +161,20 @@ impl Added {
     fn for_interface(&self, declaration: &Declaration) -> Vec<String> {
         let (mut lines, address) = (Vec::new(), &declaration.address);
         let is_folder = declaration.transport == Transport::Folder;
-        let folder = self.folder.as_ref().map_or(format!("FOLDER-ROOT/{address}"), |it| it.display().to_string());
-        let (sent, received) = match self.template {
-            Template::Carrier => ("PAXLST or PNRGOV".to_string(), "boarding results in CUSRES".to_string()),
-            _ => (format!("items in {}", declaration.format), format!("items in {}", declaration.format)),
+        let is_queue = declaration.transport == Transport::Amqp;
+        let root = if uses_sftp(declaration) { "" } else { "FOLDER-ROOT/" };
+        let folder = self.folder.as_ref().map_or(format!("{root}{address}"), |it| it.display().to_string());
+        let format = declaration.code(Setting::Format);
+        let (sent, received) = match (self.template, declaration.dialect(Setting::Format)) {
+            (Template::Carrier, None) => ("PAXLST or PNRGOV".to_string(), "boarding results in CUSRES".to_string()),
+            (Template::Carrier, Some(_)) => (format!("notices in {format}"), "acknowledgements".to_string()),
+            _ => (format!("items in {format}"), format!("items in {format}")),
         };
         if let Some(token) = &self.inbound_token {
             let url = self.url.clone().unwrap_or_else(|| format!("the gateway's --listen, /interfaces/{}", self.id));
             lines.push(format!("It posts {sent} to {url} with `Authorization: Bearer {token}`"));
+        } else if is_queue && !declaration.inbound.is_empty() {
+            lines.push(format!("It sends {sent} to the queue {} at {address}", declaration.queue));
         } else if !declaration.inbound.is_empty() {
             lines
                 .push(format!("It writes {sent} to {folder}/in, under a name that ends in .tmp, and then renames it."));
@@ -171,6 +186,9 @@ impl Added {
             }
             Some(query) => lines.push(format!("It answers queries at {address} within {} ms.", query.deadline_ms)),
             None if declaration.outbound.is_empty() => {}
+            None if is_queue => {
+                lines.push(format!("It reads {received} from {} at {address}", declaration.routing_key))
+            }
             None if is_folder => lines.push(format!("It reads {received} from {folder}/out, and deletes each file.")),
             None => lines.push(format!("It accepts {received} at {address}")),
         }

@@ -11,6 +11,7 @@ use client::federation::{WAIT_MS_MAX, status};
 use client::{Client, v1};
 use model::access::api_key::digest_of;
 use model::access::function::Function;
+use model::access::interface::Setting;
 use model::base::ids::to_hex;
 use model::base::time::{Clock, Entropy};
 use serde::Serialize;
@@ -247,10 +248,14 @@ impl Tester<'_> {
         if interface.query.is_some() {
             self.query(interface, steps).await?;
         }
-        if interface.inbound.is_empty() || interface.transport == "amqp" {
+        if interface.inbound.is_empty() || !["https", "folder"].contains(&interface.transport.as_str()) {
             if interface.query.is_none() {
-                steps.skip(name, "sample", "none is sent over AMQP, or to a partner that only receives");
+                steps.skip(name, "sample", "none is sent over AMQP or SFTP, or to a partner that only receives");
             }
+            return Some(());
+        }
+        if Setting::Format.dialect(&interface.format).is_some() {
+            steps.skip(name, "sample", "this format has no harmless message; check a file with --sample");
             return Some(());
         }
         steps.add(name, "sample", self.send(interface).await)?;

@@ -14,11 +14,12 @@ use serde::Serialize;
 
 const AGREEMENT: &str = "Agreement";
 const INTERFACE: &str = "Interface";
+const CARRIER_FORMATS: [&str; 3] = ["edifact", "enoad", "eapis"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Template {
-    /// Sends passenger manifests in EDIFACT, and gets boarding results.
+    /// Sends passenger manifests in EDIFACT, eNOAD or eAPIS, and gets boarding results.
     Carrier,
     /// Screens names through the portal's REST and yente-compatible APIs.
     Screening,
@@ -86,23 +87,29 @@ pub(super) struct Plan {
     /// When the agreement ends: YYYY-MM-DD or a time; the key lasts two years at most [default: in one year].
     #[arg(long, value_name = "T", help_heading = AGREEMENT)]
     expires: Option<String>,
-    /// The partner's URL, to which the gateway posts [default: a drop folder; required for federated].
+    /// The URL of the partner, or of its SFTP folder or broker [default: a drop folder; required for federated].
     #[arg(long, value_name = "URL", help_heading = INTERFACE)]
     address: Option<String>,
-    /// Give https without --address to a feed that only posts to the gateway.
-    #[arg(long, value_parser = ["folder", "https"], help_heading = INTERFACE)]
+    /// Give https without --address to a feed that only posts to the gateway [default: by --address].
+    #[arg(long, value_parser = ["folder", "https", "sftp", "amqp", "amqp-1.0"], help_heading = INTERFACE)]
     transport: Option<String>,
+    /// AMQP: the queue to read.
+    #[arg(long, value_name = "NAME", help_heading = INTERFACE)]
+    queue: Option<String>,
+    /// AMQP: the queue to send to.
+    #[arg(long, value_name = "KEY", help_heading = INTERFACE)]
+    routing_key: Option<String>,
     /// Feed: the data types to receive, such as lookout,travel-document [default: lookouts in both directions].
     #[arg(long, value_name = "TYPES", value_delimiter = ',', help_heading = INTERFACE)]
     inbound: Vec<String>,
     /// Feed: the data types to send.
     #[arg(long, value_name = "TYPES", value_delimiter = ',', help_heading = INTERFACE)]
     outbound: Vec<String>,
-    /// Feed: the format of its messages [default: json].
-    #[arg(long, value_parser = ["json", "csv", "niem"], help_heading = INTERFACE)]
+    /// Carrier: edifact, enoad or eapis [default: edifact]. Feed: any other [default: json].
+    #[arg(long, value_parser = ["json", "csv", "niem", "nist-itl", "edifact", "enoad", "eapis"], help_heading = INTERFACE)]
     format: Option<String>,
     /// Federated: portcullis if the address is another cluster's portal [default: adapter].
-    #[arg(long, value_parser = ["adapter", "portcullis"], help_heading = INTERFACE)]
+    #[arg(long, value_parser = ["adapter", "portcullis", "nlets-xml", "ncic-text"], help_heading = INTERFACE)]
     protocol: Option<String>,
     /// Federated: ncic, iii, nlets, clets, cpic, personnel, other, or face to compare photographs [default: other].
     #[arg(long, value_name = "SERVICE", help_heading = INTERFACE)]
@@ -154,18 +161,39 @@ impl Plan {
     /// A flag that the template would ignore is an error.
     fn check_flags(&self) -> Result<(), CliError> {
         use Template::{Carrier, Federated, Feed};
-        let flags: [(&str, bool, &[Template]); 7] = [
+        let flags: [(&str, bool, &[Template]); 9] = [
             ("--address", self.address.is_some(), &[Carrier, Feed, Federated]),
             ("--transport", self.transport.is_some(), &[Carrier, Feed]),
+            ("--queue", self.queue.is_some(), &[Carrier, Feed]),
+            ("--routing-key", self.routing_key.is_some(), &[Carrier, Feed]),
             ("--inbound", !self.inbound.is_empty(), &[Feed]),
             ("--outbound", !self.outbound.is_empty(), &[Feed]),
-            ("--format", self.format.is_some(), &[Feed]),
+            ("--format", self.format.is_some(), &[Carrier, Feed]),
             ("--protocol", self.protocol.is_some(), &[Federated]),
             ("--service", self.service.is_some(), &[Federated]),
         ];
+        // A feed in a carrier's format, or the reverse, would get an agreement with the wrong functions.
+        let fits = |format: &str| CARRIER_FORMATS.contains(&format) == (self.template == Carrier);
+        if let Some(format) = self.format.as_deref().filter(|it| !fits(it)) {
+            let reason = format!("{format} is not for the template {}", self.template.code());
+            return Err(CliError::flag("--format", reason));
+        }
         match flags.iter().find(|(_, is_given, templates)| *is_given && !templates.contains(&self.template)) {
             Some((flag, ..)) => Err(CliError::flag(flag, format!("is not for the template {}", self.template.code()))),
             None => Ok(()),
+        }
+    }
+
+    fn transport(&self) -> Result<&str, CliError> {
+        match (self.transport.as_deref(), self.address.as_deref()) {
+            (Some(transport), _) => Ok(transport),
+            _ if self.template == Template::Federated => Ok("https"),
+            (None, None) => Ok("folder"),
+            (None, Some(url)) if url.starts_with("sftp:") => Ok("sftp"),
+            (None, Some(url)) if url.starts_with("amqp") => {
+                Err(CliError::flag("--transport", "must say whether the broker speaks amqp (0-9-1) or amqp-1.0"))
+            }
+            (None, Some(_)) => Ok("https"),
         }
     }
 
@@ -173,8 +201,7 @@ impl Plan {
     pub(super) fn declaration(&self) -> Result<Option<Declaration>, CliError> {
         self.check_flags()?;
         let id = self.id()?;
-        let posts = self.address.is_some() || self.template == Template::Federated;
-        let transport = or(self.transport.as_ref(), if posts { "https" } else { "folder" });
+        let transport = self.transport()?.to_string();
         if let Some(url) = self.address.as_ref().filter(|_| transport == "https") {
             channel::download::uses_tls(url).map_err(|error| CliError::flag("--address", error))?;
         }
@@ -183,6 +210,8 @@ impl Plan {
             partner: self.agency.clone(),
             address: or(self.address.as_ref(), if transport == "folder" { id.as_str() } else { "" }),
             transport,
+            queue: self.queue.clone().unwrap_or_default(),
+            routing_key: self.routing_key.clone().unwrap_or_default(),
             agreement: id.clone(),
             system: id.clone(),
             name: id,
@@ -194,7 +223,7 @@ impl Plan {
             Template::Screening => return Ok(None),
             Template::Carrier => {
                 (interface.inbound, interface.outbound) = both_ways("apis");
-                interface.format = "edifact".into();
+                interface.format = or(self.format.as_ref(), "edifact");
             }
             Template::Feed => {
                 (interface.inbound, interface.outbound) = match self.inbound.is_empty() && self.outbound.is_empty() {
@@ -208,7 +237,7 @@ impl Plan {
                 interface.query = Some(v1::InterfaceQuery { service, protocol, deadline_ms: 0 });
             }
         }
-        let flag = |field: &str| format!("--{}", field.trim_start_matches("query."));
+        let flag = |field: &str| format!("--{}", field.trim_start_matches("query.").replace('_', "-"));
         let declared = convert::interfaces::declaration_from(interface);
         declared.map(Some).map_err(|error| CliError::flag(&flag(&error.field), error.reason))
     }
@@ -314,6 +343,25 @@ mod tests {
             ("PD --template feed --inbound primary --transport https", "interface-exchange", "bci", "https"),
             ("PD --template feed --outbound apis", "manifest-view interface-exchange", "apis", "folder"),
             ("PD --template federated --address https://pd.invalid", "interface-exchange", "tecs", "https"),
+            (
+                "SEA --template carrier --format enoad --address sftp://sea.invalid/drop",
+                "manifest-submit interface-exchange",
+                "apis",
+                "sftp",
+            ),
+            (
+                "PD --template feed --format nist-itl --transport amqp-1.0 --address amqps://pd.invalid --queue in \
+                 --routing-key out",
+                "interface-exchange",
+                "tecs",
+                "amqp-1.0",
+            ),
+            (
+                "PD --template federated --address https://pd.invalid --service nlets --protocol nlets-xml",
+                "interface-exchange",
+                "tecs",
+                "https",
+            ),
         ] {
             let bundle = bundle(line).expect(line);
             let terms = bundle.terms.expect("terms");
@@ -331,6 +379,10 @@ mod tests {
             ("PD --template federated", "--address: is needed"),
             ("PD --template federated --address http://pd.invalid", "--address: the URL must be https"),
             ("PD --template feed --inbound lookouts", "--inbound"),
+            ("PD --template feed --inbound apis --format enoad", "--format: enoad is not for the template feed"),
+            ("AIR --template carrier --format json", "--format: json is not for the template carrier"),
+            ("PD --template feed --address amqps://pd.invalid", "--transport: must say"),
+            ("PD --template feed --transport amqp-1.0 --address amqps://pd.invalid --queue in", "--routing-key: is"),
             ("PD --template feed --id PD", "--id: must be"),
             ("PD --template feed --expires 2020-01-01", "--expires: is in the past"),
         ] {

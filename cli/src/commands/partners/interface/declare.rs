@@ -56,13 +56,13 @@ struct Settings {
     /// Send only these fields, such as names.full,birth_dates.
     #[arg(long, value_name = "PATHS")]
     fields: Option<String>,
-    /// One of json, csv, edifact and niem.
+    /// One of json, csv, edifact, niem, enoad, eapis and nist-itl.
     #[arg(long, value_name = "FORMAT")]
     format: Option<String>,
-    /// One of https, folder and amqp.
+    /// One of https, folder, sftp, amqp (0-9-1) and amqp-1.0.
     #[arg(long, value_name = "TRANSPORT")]
     transport: Option<String>,
-    /// The URL of the partner or broker, or a folder below the gateway's root.
+    /// The URL of the partner, broker or SFTP folder, or a folder below the gateway's root.
     #[arg(long, value_name = "ADDRESS")]
     address: Option<String>,
     /// The AMQP queue to read.
@@ -86,7 +86,7 @@ struct Settings {
     /// Make it a federated partner: ncic, iii, nlets, clets, cpic, personnel or other. With face it only compares faces.
     #[arg(long, alias = "query", value_name = "SERVICE")]
     query_service: Option<String>,
-    /// How it is queried: adapter, or portcullis for another cluster's portal.
+    /// How it is queried: adapter, nlets-xml, ncic-text, or portcullis for another cluster's portal.
     #[arg(long, value_name = "PROTOCOL")]
     query_protocol: Option<String>,
     /// How long a query may take: 100 to 30,000; 0: the default of 3,000.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataType, Direction, ItemKind};
+use super::{DataType, Dialect, Direction, ItemKind, Setting};
 use crate::access::function::Function;
 use crate::access::people::Agreement;
 use crate::base::error::Invalid;
@@ -104,6 +104,24 @@ fn is_word(text: &str, other: char) -> bool {
     text.starts_with(is_plain) && text.chars().all(|c| is_plain(c) || c == other)
 }
 
+/// Whether a path is relative, and has no hidden part and no part that leads upwards.
+fn is_safe_path(path: &str) -> bool {
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    path.split('/').all(|it| !it.is_empty() && !it.starts_with('.') && it.chars().all(is_safe))
+}
+
+/// The host in lower case, the port and the path of a valid SFTP address.
+fn sftp_parts(address: &str) -> Option<(String, u16, &str)> {
+    let (server, path) = address.strip_prefix("sftp://")?.split_once('/')?;
+    let (host, port) = server.rsplit_once(':').filter(|_| !server.ends_with(']')).unwrap_or((server, "22"));
+    let is_host = match host.strip_prefix('[').and_then(|it| it.strip_suffix(']')) {
+        Some(literal) => literal.contains(':') && literal.chars().all(|c| c.is_ascii_hexdigit() || ":.".contains(c)),
+        None => is_safe_path(host),
+    };
+    let port = port.parse::<u16>().ok().filter(|number| *number != 0 && !port.starts_with('+'))?;
+    (is_host && is_safe_path(path)).then(|| (host.to_ascii_lowercase(), port, path))
+}
+
 /// Checks the name of an interface, which is also used in file names and URLs.
 pub fn check_name(field: &str, name: &str) -> Result<(), Invalid> {
     let is_name = name.len() <= NAME_BYTES_MAX && is_word(name, '-');
@@ -123,7 +141,7 @@ impl Declaration {
     pub fn compares_faces(&self) -> bool {
         self.query.is_some_and(|query| query.service == QueryService::Other)
             && self.outbound.is_empty()
-            && self.fields.iter().map(String::as_str).eq([FACE])
+            && self.paths().iter().map(String::as_str).eq([FACE])
     }
 
     /// The item kinds of a data type that this interface carries.
@@ -154,9 +172,16 @@ impl Declaration {
         }
     }
 
+    /// Whether another interface has the same address and queue. SFTP addresses are compared by their parts.
+    pub(crate) fn has_same_place(&self, other: &Self) -> bool {
+        let is_same_server_folder = sftp_parts(&self.address).is_some_and(|it| Some(it) == sftp_parts(&other.address));
+        (self.address == other.address || is_same_server_folder) && self.queue == other.queue
+    }
+
     /// Checks every field.
     pub fn validate(&self) -> Result<(), Invalid> {
         check_name("name", &self.name)?;
+        self.check_markers()?;
         let amqp = [("queue", &self.queue), ("exchange", &self.exchange), ("routing_key", &self.routing_key)];
         let texts = [("description", &self.description), ("address", &self.address)].into_iter().chain(amqp);
         for (field, value) in texts.filter(|(_, value)| !value.is_empty()) {
@@ -166,12 +191,17 @@ impl Declaration {
             require(value.is_empty() || self.transport == Transport::Amqp, field, "is only for the transport amqp")?;
             require(value.is_ascii(), field, "must be ASCII")?;
         }
+        let has_exchanges = self.dialect(Setting::Transport) != Some(Dialect::Amqp1);
+        require(has_exchanges || self.exchange.is_empty(), "exchange", "is not for amqp-1.0; give only routing_key")?;
         require(matches!(self.level, AccessLevel::One | AccessLevel::Three), "level", "must be 1 or 3")?;
         if let Some(query) = self.query {
             require((100..=30_000).contains(&query.deadline_ms), "query.deadline_ms", "must be 100 to 30,000")?;
             require(self.transport == Transport::Https, "transport", "must be https for federated queries")?;
-            let has_protocol = query.protocol == QueryProtocol::Adapter || !self.compares_faces();
+            let is_for_police = self.dialect(Setting::Protocol).is_some();
+            let has_protocol = (query.protocol == QueryProtocol::Adapter && !is_for_police) || !self.compares_faces();
             require(has_protocol, "query.protocol", "must be adapter for the service face")?;
+            let has_requests = !is_for_police || query.service != QueryService::Personnel;
+            require(has_requests, "query.protocol", "has no requests for the service personnel")?;
         }
         self.check_data()?;
         if !self.address.is_empty() {
@@ -185,22 +215,28 @@ impl Declaration {
         let has_use = types().next().is_some() || self.query.is_some();
         require(has_use, "inbound", "is empty; name an inbound or outbound data type, or a query service")?;
         require(!self.inbound.contains(&DataType::Sar), "inbound", "cannot have sar, which is only sent")?;
+        let (dialect, format) = (self.dialect(Setting::Format), self.code(Setting::Format));
         for data_type in types() {
             let fits = match self.format {
+                _ if dialect == Some(Dialect::NistItl) => matches!(data_type, DataType::Lookout | DataType::Screening),
                 Format::Json | Format::Csv => true,
                 Format::Edifact => data_type == DataType::Apis,
                 Format::Niem => matches!(data_type, DataType::Encounter | DataType::Sar),
             };
-            require(fits, "format", &format!("{} cannot carry {data_type}", self.format))?;
+            require(fits, "format", &format!("{format} cannot carry {data_type}"))?;
             require(self.kinds_of(data_type).next().is_some(), "kinds", &format!("has no kind of {data_type}"))?;
         }
+        // Only a partner that sends manifests is a carrier. Any other would be sent the travellers of all carriers.
+        let lacks_manifests = matches!(dialect, Some(Dialect::Enoad | Dialect::Eapis)) && self.inbound.is_empty();
+        require(!lacks_manifests, "inbound", &format!("must be apis for the format {format}"))?;
         let mut received = self.inbound.iter().flat_map(|it| self.kinds_of(*it));
         let needs_level_one = received.any(|kind| matches!(kind, ItemKind::Crossing | ItemKind::Manifest));
         require(!needs_level_one || self.level == AccessLevel::One, "level", "must be 1 for crossings and manifests")?;
-        bounded("fields", self.fields.len(), FIELDS_MAX)?;
+        let paths = self.paths();
+        bounded("fields", paths.len(), FIELDS_MAX)?;
         let is_path = |it: &String| it.len() <= FIELD_BYTES_MAX && it.split('.').all(|part| is_word(part, '_'));
-        require(self.fields.iter().all(is_path), "fields", "must be dotted paths, such as names.full")?;
-        let has_purpose = self.fields.is_empty() || !self.outbound.is_empty() || self.compares_faces();
+        require(paths.iter().all(is_path), "fields", "must be dotted paths, such as names.full")?;
+        let has_purpose = paths.is_empty() || !self.outbound.is_empty() || self.compares_faces();
         require(has_purpose, "fields", "applies only to outbound data")
     }
 
@@ -208,11 +244,14 @@ impl Declaration {
         let schemes = match self.transport {
             Transport::Https => ["https://", "http://"],
             Transport::Amqp => ["amqps://", "amqp://"],
+            Transport::Folder if self.dialect(Setting::Transport) == Some(Dialect::Sftp) => {
+                let reason = "must be sftp://HOST[:PORT]/PATH without user name or password, and with a path of letters, \
+                              digits, - and _";
+                return require(sftp_parts(&self.address).is_some(), "address", reason);
+            }
             Transport::Folder => {
-                let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-                let is_part = |it: &str| !it.is_empty() && !it.starts_with('.') && it.chars().all(is_safe);
                 let reason = "must be a relative path of letters, digits, - and _ below the gateway's root";
-                return require(self.address.split('/').all(is_part), "address", reason);
+                return require(is_safe_path(&self.address), "address", reason);
             }
         };
         let rest = schemes.iter().find_map(|scheme| self.address.strip_prefix(*scheme)).unwrap_or_default();

@@ -88,3 +88,46 @@ fn a_face_partner_needs_the_service_other_the_adapter_protocol_and_the_face_fiel
         assert_eq!(bad.validate().expect_err(field).field, field);
     }
 }
+
+fn on_server(address: &str) -> Declaration {
+    let fields = [Dialect::Sftp.marker()].into();
+    Declaration { transport: Transport::Folder, address: address.into(), fields, ..declaration() }
+}
+
+#[test]
+fn an_sftp_address_names_one_folder_and_no_secret() {
+    for good in ["sftp://files.example/drop", "sftp://127.0.0.1:2222/tmp/a_b", "sftp://[::1]/a", "sftp://[::1]:2/a"] {
+        assert_eq!(on_server(good).validate(), Ok(()), "{good}");
+    }
+    for bad in ["h", "h/", "/a", "u@h/a", "u:p@h/a", "h:0/a", "h:/a", "h:65536/a", "h/a/../b", "h//a", "h/a/", "h/a?b"]
+    {
+        assert_eq!(on_server(&format!("sftp://{bad}")).validate().expect_err(bad).field, "address");
+    }
+    let first = on_server("sftp://files.example/drop");
+    assert!(first.has_same_place(&on_server("sftp://FILES.example:22/drop")));
+    for other in ["sftp://files.example:23/drop", "sftp://files.example/other", "drop"] {
+        assert!(!first.has_same_place(&on_server(other)), "{other}");
+    }
+}
+
+#[test]
+fn a_marker_needs_its_released_value_and_has_no_rival() {
+    let with = |markers: &[&str]| Declaration {
+        inbound: [DataType::Apis].into(),
+        outbound: [].into(),
+        kinds: [].into(),
+        fields: markers.iter().map(ToString::to_string).collect(),
+        format: Format::Edifact,
+        ..declaration()
+    };
+    assert_eq!(with(&["format=enoad"]).validate(), Ok(()));
+    for (field, markers) in [
+        ("format", &["format=enoad", "format=eapis"][..]),
+        ("format", &["format=nist-itl"]),
+        ("transport", &["transport=sftp"]),
+        ("query.protocol", &["query.protocol=nlets-xml"]),
+        ("fields", &["format=other"]),
+    ] {
+        assert_eq!(with(markers).validate().expect_err(field).field, field);
+    }
+}

@@ -4,6 +4,7 @@ mod data_type;
 mod declaration;
 #[cfg(test)]
 mod declaration_test;
+mod dialect;
 
 use serde::{Deserialize, Serialize};
 
@@ -12,6 +13,8 @@ use crate::base::ids::{RecordId, Token};
 use crate::records::record::Stamp;
 pub use data_type::{DataType, Direction, ItemKind, interface_of};
 pub use declaration::{Declaration, FACE, Format, Query, QueryProtocol, QueryService, Transport, check_name};
+#[doc(hidden)]
+pub use dialect::{Dialect, Setting};
 
 /// The maximum number of interfaces in a cluster.
 pub const INTERFACES_MAX: usize = 256;

@@ -131,7 +131,7 @@ fn check_usable(view: &dyn View, new: &Declaration) -> Step<()> {
     new.check_agreement(&agreement.filter(|it| it.stage == AgreementStage::Approved).ok_or_else(missing)?)?;
     if new.transport == Transport::Folder || !new.queue.is_empty() {
         for Interface { declaration: it, .. } in INTERFACES.scan(view.state()).values(INTERFACES_MAX)? {
-            if it.enabled && it.name != new.name && it.address == new.address && it.queue == new.queue {
+            if it.enabled && it.name != new.name && it.has_same_place(new) {
                 return Err(Invalid::new("address", format!("is in use by the interface {}", it.name)).into());
             }
         }

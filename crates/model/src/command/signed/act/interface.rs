@@ -1,7 +1,7 @@
 //! The statement that declares an interface.
 
 use super::Act;
-use crate::access::interface::{Declaration, Query};
+use crate::access::interface::{Declaration, Query, Setting};
 
 impl Act {
     /// Stores, proposes or approves a declaration.
@@ -15,9 +15,9 @@ impl Act {
             inbound,
             outbound,
             kinds,
-            fields,
-            format,
-            transport,
+            fields: _,
+            format: _,
+            transport: _,
             address,
             queue,
             exchange,
@@ -28,7 +28,9 @@ impl Act {
             level,
             change_limit,
         } = declaration;
-        let query = query.map(|Query { service, protocol, deadline_ms }| format!("{service} {protocol} {deadline_ms}"));
+        let protocol = declaration.code(Setting::Protocol);
+        let query =
+            query.map(|Query { service, protocol: _, deadline_ms }| format!("{service} {protocol} {deadline_ms}"));
         Self::new("declare an interface")
             .with("interface", name)
             .with("from version", expected_version)
@@ -40,9 +42,9 @@ impl Act {
             .all("inbound", inbound)
             .all("outbound", outbound)
             .all("only kinds", kinds)
-            .all("only fields", fields)
-            .with("format", format)
-            .with("transport", transport)
+            .all("only fields", &*declaration.paths())
+            .with("format", declaration.code(Setting::Format))
+            .with("transport", declaration.code(Setting::Transport))
             .with("address", address)
             .with("queue", queue)
             .with("exchange", exchange)

@@ -6,6 +6,9 @@ pub mod convert;
 pub mod entities;
 pub mod faces;
 pub mod federation;
+#[cfg(feature = "items")]
+#[doc(hidden)]
+pub mod items;
 #[cfg(feature = "json")]
 mod json;
 pub mod rpc;

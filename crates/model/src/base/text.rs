@@ -3,6 +3,17 @@
 use crate::base::error::Invalid;
 use crate::base::limits::*;
 
+/// The maximum length to which an error text is cut.
+const ERROR_CHARS_MAX: usize = 500;
+
+/// An error text as one line of bounded length.
+#[doc(hidden)]
+pub fn one_line(text: &str) -> String {
+    let mut chars = text.chars().map(|c| if c.is_control() { ' ' } else { c });
+    let line: String = chars.by_ref().take(ERROR_CHARS_MAX).collect();
+    if chars.next().is_some() { format!("{line}... ({} bytes)", text.len()) } else { line }
+}
+
 /// Checks how many entries a list has.
 pub fn bounded(field: &str, count: usize, max: usize) -> Result<(), Invalid> {
     if count > max {

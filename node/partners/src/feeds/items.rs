@@ -12,6 +12,7 @@ use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord
 use node_core::records::changes::Changes;
 use node_core::runtime::error::ApiError;
 use node_core::services::partners::link::Link;
+use proto::items::Operation;
 use proto::v1;
 
 use crate::feeds::FeedService;
@@ -19,7 +20,6 @@ use crate::feeds::cursor::item_version;
 use crate::feeds::fields::keep;
 use crate::feeds::page::Page;
 use crate::feeds::scope::Scope;
-use crate::interfaces::item::Operation;
 
 /// A record's state as a partner sees it. Versions that differ only in fields that are not sent have the same revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,9 +11,9 @@ use node_core::gate::Admitted;
 use node_core::runtime::error::Result;
 use node_core::services::partners::link::{state_of, unknown};
 use proto::convert::interfaces::{declaration_put, declaration_to};
+use proto::items::descriptor;
 use proto::v1;
 
-use crate::interfaces::json::descriptor;
 use crate::interfaces::{DISABLE, InterfaceService, PUT, Reply};
 
 impl InterfaceService {

@@ -1,30 +1,25 @@
 //! Reads an inbound item: which record it is about, and that record's new body.
 
-use model::access::interface::{DataType, Direction, ItemKind, Received};
+use model::access::interface::{DataType, ItemKind, Received};
 use model::base::error::Invalid;
-use model::base::ids::{RecordId, Token, check_code};
+use model::base::ids::{RecordId, Token};
 use model::base::time::UnixMillis;
-use model::identity::ssn;
 use model::records::case::Case;
 use model::records::crossing::Crossing;
 use model::records::lookout::Lookout;
 use model::records::record::Source;
 use model::records::subject::SubjectRecord;
-use model::records::travel_document::{TravelDocument, TravelDocumentKind};
+use model::records::travel_document::TravelDocument;
 use node_core::gate::Admitted;
 use node_core::runtime::error::{ApiError, Result};
 use node_core::services::partners::link::Link;
 use node_core::services::reference::Codes;
-use node_core::services::writing::{codes, writer};
-use proto::convert::documents::travel_document_from;
-use proto::convert::lookout_from;
-use proto::convert::subjects::subject_from;
+use node_core::services::writing::writer;
+use proto::items::{self, Operation, read};
 use proto::v1;
 
 use crate::interfaces::InterfaceService;
 use crate::interfaces::cases::stated;
-use crate::interfaces::json;
-use crate::interfaces::json::read;
 
 /// The lane of a crossing whose sender names none.
 const NO_LANE: &str = "unknown";
@@ -47,50 +42,13 @@ pub(crate) enum Body {
     Case(Box<Case>, Option<UnixMillis>),
 }
 
-/// Checks that the interface takes an item, and fills in the item's defaults.
+/// Checks that the interface and its agreement take an item, and fills in the item's defaults.
 pub(super) fn classify(link: &Link, item: &mut v1::InterfaceItem) -> Result<(DataType, ItemKind)> {
-    let inbound = &link.declaration.inbound;
-    let only = inbound.first().copied().filter(|_| inbound.len() == 1 && item.r#type.is_empty());
-    let unknown = || codes("type", DataType::ALL.iter().map(|it| it.code()));
-    let data_type = only.or(DataType::from_code(&item.r#type)).ok_or_else(unknown)?;
-    link.allow(Direction::Inbound, data_type)?;
-    let kinds = || link.declaration.kinds_of(data_type);
-    let kind = kinds().find(|it| item.kind.is_empty() || ItemKind::from_code(&item.kind) == Some(*it));
-    let kind = kind.ok_or_else(|| codes("kind", kinds().map(|it| it.code())))?;
+    let (data_type, kind) = items::classify(&link.declaration, item)?;
     if !link.agreement.terms.datasets.contains(&kind.dataset()) {
         return Err(Invalid::new("kind", format!("the agreement does not name the dataset {}", kind.dataset())).into());
     }
-    if item.operation.is_empty() {
-        item.operation = Operation::Upsert.code().into();
-    } else if !Operation::ALL.iter().any(|it| it.code() == item.operation) {
-        return Err(codes("operation", Operation::ALL.into_iter().map(Operation::code)).into());
-    }
-    check_code("reference", &item.reference)?;
-    (item.r#type, item.kind, item.version) = (data_type.to_string(), kind.to_string(), item.version.max(1));
     Ok((data_type, kind))
-}
-
-/// What an item does to its record.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Operation {
-    Upsert,
-    Delete,
-}
-
-impl Operation {
-    const ALL: [Self; 2] = [Self::Upsert, Self::Delete];
-
-    /// The operation of an item that was validated or written by this cluster.
-    pub(crate) fn of(item: &v1::InterfaceItem) -> Self {
-        if item.operation == Self::Delete.code() { Self::Delete } else { Self::Upsert }
-    }
-
-    pub(crate) fn code(self) -> &'static str {
-        match self {
-            Self::Upsert => "upsert",
-            Self::Delete => "delete",
-        }
-    }
 }
 
 /// Prefixes an error's field with the name of the enclosing field.
@@ -156,19 +114,19 @@ impl InterfaceService {
                 (self.case_writer.request_digest(&message), lookout(message))
             }
             ItemKind::Subject => {
-                let message: v1::Subject = json::read(kind.message(), data)?;
+                let message: v1::Subject = read(kind.message(), data)?;
                 (self.case_writer.request_digest(&message), subject(admitted, message))
             }
             ItemKind::TravelDocument => {
-                let message: v1::TravelDocument = json::read(kind.message(), data)?;
+                let message: v1::TravelDocument = read(kind.message(), data)?;
                 (self.case_writer.request_digest(&message), document(data_type, message, admitted.at))
             }
             ItemKind::Crossing => {
-                let message: v1::CrossingRecord = json::read(kind.message(), data)?;
+                let message: v1::CrossingRecord = read(kind.message(), data)?;
                 (self.case_writer.request_digest(&message), self.inbound_crossing(admitted, id, message, codes))
             }
             ItemKind::Secondary | ItemKind::Cmir | ItemKind::I94 => {
-                let message = stated(json::read(kind.message(), data)?);
+                let message = stated(read(kind.message(), data)?);
                 (self.case_writer.request_digest(&message), self.inbound_case(admitted, id, kind, &message, codes))
             }
             ItemKind::Moir | ItemKind::Manifest => {
@@ -179,39 +137,17 @@ impl InterfaceService {
     }
 }
 
-/// Another cluster sends social security numbers masked. Such numbers are dropped: they match nothing, and must not
-/// cause the lookout to be refused, which would keep it from the lanes.
-fn drop_masked(documents: &mut Vec<v1::Document>) {
-    documents.retain(|it| !ssn::is_masked(&it.number));
+fn lookout(message: v1::Lookout) -> Result<Body> {
+    Ok(Body::Lookout(Box::new(items::lookout(message)?)))
 }
 
-fn lookout(mut message: v1::Lookout) -> Result<Body> {
-    drop_masked(&mut message.documents);
-    // Turn notices off: the lookout's creator is a system, which has no mailbox to receive them.
-    (message.notify_on_query, message.notify_on_encounter) = (Some(false), Some(false));
-    Ok(Body::Lookout(Box::new(lookout_from(message)?)))
+fn subject(admitted: &Admitted, message: v1::Subject) -> Result<Body> {
+    Ok(Body::Subject(Box::new(items::subject(message, &writer(admitted, admitted.request))?)))
 }
 
-fn subject(admitted: &Admitted, mut message: v1::Subject) -> Result<Body> {
-    drop_masked(&mut message.documents);
-    // The sender's authors must not be mistaken for users of this cluster.
-    for narrative in message.narratives.iter_mut().filter(|it| !it.author.is_empty()) {
-        narrative.text = format!("{}: {}", std::mem::take(&mut narrative.author), narrative.text);
-    }
-    Ok(Body::Subject(Box::new(subject_from(message, &writer(admitted, admitted.request))?)))
-}
-
-fn document(data_type: DataType, mut message: v1::TravelDocument, now: UnixMillis) -> Result<Body> {
-    let is_certificate = data_type == DataType::CertificateOfEligibility;
-    if is_certificate && message.kind.is_empty() {
-        message.kind = TravelDocumentKind::Other.to_string();
-    }
+fn document(data_type: DataType, message: v1::TravelDocument, now: UnixMillis) -> Result<Body> {
     let has_status = !message.status.trim().is_empty();
-    let document = Box::new(travel_document_from(message, now)?);
-    if is_certificate && document.kind != TravelDocumentKind::Other {
-        return Err(Invalid::new("kind", "must be `other` for a certificate of eligibility".into()).into());
-    }
-    Ok(Body::Document { document, has_status })
+    Ok(Body::Document { document: Box::new(items::document(data_type, message, now)?), has_status })
 }
 
 /// Converts a crossing to the message that bulk loads use.

@@ -9,10 +9,9 @@ use node_core::runtime::error::Result;
 use node_core::services::manifests::APIS;
 use node_core::services::partners::link::Link;
 use proto::convert::manifests::{journey_to, message_from, traveller_to};
+use proto::items::{Operation, read};
 use proto::v1;
 
-use crate::interfaces::item::Operation;
-use crate::interfaces::json::read;
 use crate::manifests::ManifestService;
 use crate::manifests::submit::Origin;
 

@@ -8,6 +8,7 @@ use model::access::people::Agreement;
 use model::access::people::principal::grants_by;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::GroupId;
+pub use model::base::text::one_line;
 use model::base::time::UnixMillis;
 use model::cluster::feature::Feature;
 use model::storage::tables::INTERFACES;
@@ -21,9 +22,6 @@ use crate::records::entries::{Collection, Entries, Entry, Expect};
 use crate::runtime::error::{ApiError, Result};
 use crate::services::shards::Shards;
 
-/// The maximum length to which an error text is cut.
-const ERROR_CHARS_MAX: usize = 500;
-
 /// A part of an interface's working state. All parts share one slot, so they can be changed atomically.
 pub fn collection(interface: &str, part: &str) -> Collection {
     Collection::new(Interface::object(interface), part)
@@ -32,13 +30,6 @@ pub fn collection(interface: &str, part: &str) -> Collection {
 /// The part that holds the lease and the counters.
 pub fn state_of(interface: &str) -> Collection {
     collection(interface, "state")
-}
-
-/// An error text as one line of bounded length.
-pub fn one_line(text: &str) -> String {
-    let mut chars = text.chars().map(|c| if c.is_control() { ' ' } else { c });
-    let line: String = chars.by_ref().take(ERROR_CHARS_MAX).collect();
-    if chars.next().is_some() { format!("{line}... ({} bytes)", text.len()) } else { line }
 }
 
 pub const LEASE: &str = "lease";

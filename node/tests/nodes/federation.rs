@@ -7,7 +7,7 @@ use model::access::principal::Category::General;
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cluster::new_id;
+use crate::cluster::{eventually, new_id};
 use crate::interfaces::{Caller, Hub, each, with};
 use crate::licences::{VIRGINIA, barcode};
 
@@ -95,7 +95,7 @@ fn f42_f53_certified_users_query_partners_and_every_gap_is_named() {
     );
     assert_eq!(coverage(&novice)["certified"], false);
     novice.fails(ASK, json!({"plate": "ABC123"}), "R11");
-    system.fails(ASK, json!({"plate": "ABC123"}), "not-a-person");
+    system.fails(ASK, json!({"plate": "ABC123", "partners": ["iii"]}), "not an enabled query partner");
     assert_eq!(
         outcome_and_statuses(&ann, &query_partners(&ann, json!({}))),
         json!(["incomplete", ["no-gateway", "no-gateway"]])
@@ -169,6 +169,37 @@ fn a_hit_counts_until_its_holder_denies_it(hub: &Hub, ncic: &Relay) {
         ncic.0.fails(ANSWER, ncic.reply(&task, json!({"confirmation": {"confirmed": !confirmed}})), "stale-version");
         assert_eq!(state(), expected);
     }
+}
+
+#[test]
+fn f53_a_system_queries_partners_under_its_own_name_if_its_agreement_allows() {
+    let hub = hub();
+    let relay = hub.agree("FBI", "isa", json!({"functions": [InterfaceExchange, SubjectQuery]}));
+    let [ncic, iii] = ["ncic", "iii"].map(|name| Relay::declared(&hub, name).leased());
+    let screened = relay.call("Screening/Screen", json!({"name": "Ivan Petrov"}));
+    assert_eq!((&screened["advice"], ncic.tasks()), (&json!("ask-again"), json!([])));
+    relay.fails(ASK, json!({"plate": "ABC123"}), "R11");
+
+    // Both systems are called `link`.
+    let terms = json!({"functions": [NcicQuery, StandingRecord]});
+    let [ats, other] = ["ATS", "TSA"].map(|agency| hub.agree(agency, "isa", terms.clone()));
+    let id = query_partners(&ats, json!({}));
+    let task = ncic.answer(warrant());
+    assert_eq!([&task["user"], &task["agency"]], ["link", "ATS"]);
+    assert_eq!(outcome_and_statuses(&ats, &id), json!(["hit", ["checked"]]));
+    for stranger in [&other, &hub.user("ann")] {
+        stranger.fails("Federation/Get", json!({"id": id}), "no such query");
+    }
+    ats.call("Federation/Confirm", json!({"id": id, "partner": "ncic", "reference": "W1", "priority": "urgent"}));
+    ncic.answer(json!({"confirmation": {"confirmed": true, "by": "Dispatch"}}));
+
+    ats.fails(ASK, json!({"plate": "ABC123", "purpose_code": "C", "reason": "Case 17"}), "purpose_code");
+    ats.fails("Federation/AskPersonnel", json!({"user": "bob"}), "not-a-person");
+    assert_eq!(iii.tasks(), json!([]));
+    let (clerk, search) =
+        (hub.user("clerk"), json!({"kinds": ["federated-query"], "user": "link", "name": "Ivan Petrov"}));
+    let event = eventually(|| clerk.call("Audit/Search", search.clone())["events"].get(0).map(Value::to_string));
+    assert!(event.contains("ATS") && event.contains("ncic of FBI"), "{event}");
 }
 
 #[test]

@@ -258,6 +258,25 @@ fn no_caller_gets_go_while_a_partner_is_outstanding_and_a_lane_follows_its_answe
 }
 
 #[test]
+fn f53_a_system_with_ncic_query_gets_the_verdict_of_an_officer() {
+    let hub = hub();
+    let (relay, ats) =
+        (partner(&hub), hub.agree("ATS", "isa", json!({"functions": [SubjectQuery, BatchVetting, NcicQuery]})));
+    let answer = |name: &str| match name {
+        "Dmitri Volk" => warrant(),
+        "Ann Lee" => json!({}),
+        _ => json!({"status": "failed"}),
+    };
+    answering(&relay, answer, || {
+        for (name, advice) in [("Dmitri Volk", "refer"), ("Ann Lee", "go"), ("Bo Roe", "ask-again")] {
+            assert_eq!(ats.call("Screening/Screen", json!({"name": name}))["verdict"]["advice"], advice, "{name}");
+            let row = batch_row(&hub, &ats, v1::ScreenRequest { name: name.into(), ..Default::default() });
+            assert_eq!(row.advice, advice, "{name}");
+        }
+    });
+}
+
+#[test]
 fn a_partners_clear_answer_does_not_clear_a_forged_chip() {
     use emrtd::specimen::{Authority, Forgery, ZONE};
     let hub = hub();

@@ -2,7 +2,7 @@
 //! once, and a query decides visibility once per set.
 //!
 //! The visibility rule is `model::access::grants::visible`, the same as for the stored record. None of it is repeated
-//! here.
+//! here. A caller who was granted a list also finds its owner's other level 1 lookouts, which the stored record hides.
 
 use std::cell::Cell;
 
@@ -112,7 +112,7 @@ impl Labelled {
     pub fn shown<'a>(&'a self, caller: Option<&Caller<'a>>) -> Shown<'a> {
         let Some(Caller { grants, datasets, labels }) = caller else { return Shown(Part::All) };
         let holds = |label: &Label| self.labels.contains(label);
-        if !datasets.iter().any(holds) || !labels.iter().any(holds) {
+        if (!datasets.iter().any(holds) || !labels.iter().any(holds)) && !grants.has_lists() {
             return Shown(Part::Nothing);
         }
         let decided = vec![Cell::new(None); self.sets.len()];
@@ -166,7 +166,7 @@ impl Decided<'_> {
             return false;
         };
         decided.get().unwrap_or_else(|| {
-            let shown = visible(self.grants, labels);
+            let shown = visible(self.grants, labels) || self.grants.may_have_list(labels);
             decided.set(Some(shown));
             shown
         })

@@ -17,7 +17,7 @@ use crate::index::{by_ids, labelled, merging};
 use crate::tables::frozen::Tables;
 
 /// Files of another layout are deleted, and the index is rebuilt.
-const LAYOUT_VERSION: u32 = 1;
+const LAYOUT_VERSION: u32 = 2;
 /// Segments of this size are merged no further, so that no merge blocks indexing for long.
 const FULL_SEGMENT: u32 = 1 << 18;
 
@@ -190,7 +190,7 @@ fn builder() -> tantivy::IndexBuilder {
     tantivy::Index::builder().schema(schema.build()).settings(settings)
 }
 
-fn document(Entry { id, kind, labels, created, keys }: &Entry) -> TantivyDocument {
+fn document(Entry { id, kind, labels, list, created, keys }: &Entry) -> TantivyDocument {
     let mut document = TantivyDocument::with_capacity(8 * keys.len() + 128);
     keys.iter().for_each(|key| document.add_u64(KEYS, *key));
     document.add_bytes(ID, &id.0);
@@ -199,7 +199,8 @@ fn document(Entry { id, kind, labels, created, keys }: &Entry) -> TantivyDocumen
         document.add_u64(field, half);
     }
     document.add_u64(CREATED, created.0);
-    document.add_text(AUDIENCE, format!("{} {}", kind.code(), labelled::written(labels)));
+    let list = list.as_ref().map(|list| format!(":{list}")).unwrap_or_default();
+    document.add_text(AUDIENCE, format!("{}{list} {}", kind.code(), labelled::written(labels)));
     document
 }
 

@@ -13,7 +13,7 @@ pub mod words;
 
 use model::access::grants::Grants;
 use model::access::labels::Labels;
-use model::base::ids::{AgencyId, RecordId};
+use model::base::ids::{AgencyId, RecordId, SourceList};
 use model::base::time::UnixMillis;
 use model::records::record::RecordKind;
 use serde::{Deserialize, Serialize};
@@ -32,6 +32,8 @@ pub struct Entry {
     pub id: RecordId,
     pub kind: RecordKind,
     pub labels: Labels,
+    /// The list whose grant also makes it visible.
+    pub list: Option<SourceList>,
     pub created: UnixMillis,
     /// Sorted, each once.
     pub keys: Vec<Key>,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use model::access::grants::visible;
 use model::access::labels::Labels;
-use model::base::ids::RecordId;
+use model::base::ids::{RecordId, SourceList};
 use model::base::time::UnixMillis;
 use model::records::record::RecordKind;
 use tantivy::error::DataCorruption;
@@ -19,10 +19,11 @@ use crate::index::replica::IndexError;
 use crate::index::{by_ids, labelled};
 
 impl Scope {
-    fn covers(&self, kind: RecordKind, labels: &Labels) -> bool {
+    fn covers(&self, kind: RecordKind, labels: &Labels, list: Option<&SourceList>) -> bool {
         self.kinds.contains(&kind)
             && self.owner.as_ref().is_none_or(|owner| *owner == labels.owner)
-            && self.grants.as_ref().is_none_or(|grants| visible(grants, labels)) != self.hidden
+            && self.grants.as_ref().is_none_or(|grants| visible(grants, labels) || grants.opens_list(labels, list))
+                != self.hidden
     }
 }
 
@@ -40,8 +41,8 @@ struct Best<'a> {
 
 impl Best<'_> {
     /// A bit for each scope that covers such a record.
-    fn covering(&self, kind: RecordKind, labels: &Labels) -> u16 {
-        self.scopes.iter().enumerate().map(|(at, scope)| u16::from(scope.covers(kind, labels)) << at).sum()
+    fn covering(&self, kind: RecordKind, labels: &Labels, list: Option<&SourceList>) -> u16 {
+        self.scopes.iter().enumerate().map(|(at, scope)| u16::from(scope.covers(kind, labels, list)) << at).sum()
     }
 
     fn offer(&mut self, covering: u16, candidate: Ranked) {
@@ -89,7 +90,7 @@ impl Snapshot {
             if weights.len() >= search.required.max(1) {
                 let rank = weights.into_iter().chain(search.bonus.weight_in(entry)).fold(0, u16::saturating_add);
                 let candidate = Ranked { rank, created: entry.created, id: entry.id, kind: entry.kind };
-                best.offer(best.covering(entry.kind, &entry.labels), candidate);
+                best.offer(best.covering(entry.kind, &entry.labels, entry.list.as_ref()), candidate);
             }
         }
         Ok(best.lists.into_iter().map(|list| list.into_iter().rev().collect()).collect())
@@ -149,8 +150,10 @@ fn collect(
                 let mut text = String::new();
                 audiences.ord_to_str(audience, &mut text)?;
                 let (kind, labels) = text.split_once(' ').ok_or_else(corrupt)?;
+                let (kind, list) = kind.split_once(':').map_or((kind, None), |(kind, list)| (kind, Some(list)));
+                let list = list.map(SourceList::new).transpose().map_err(|_| corrupt())?;
                 let (kind, labels) = RecordKind::from_code(kind).zip(labelled::read(labels)).ok_or_else(corrupt)?;
-                *known.insert((kind, best.covering(kind, &labels)))
+                *known.insert((kind, best.covering(kind, &labels, list.as_ref())))
             }
         };
         if covering == 0 {

@@ -30,7 +30,7 @@ fn entry(number: u8, name: &str) -> Entry {
     keys.sort_unstable();
     keys.dedup();
     let labels = Labels { dataset: Dataset::Bci, owner, visibility: Visibility::LevelOne };
-    Entry { id: id(number), kind: RecordKind::Crossing, labels, created: UnixMillis(number.into()), keys }
+    Entry { id: id(number), kind: RecordKind::Crossing, labels, list: None, created: UnixMillis(number.into()), keys }
 }
 
 fn scope(limit: usize) -> Scope {

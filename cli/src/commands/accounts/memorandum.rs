@@ -32,7 +32,8 @@ pub enum Command {
 
 const HELP: &str = r#"The owning agency drafts and ends a memorandum (function agreement-draft). A custodian independent of both owner and
 grantees accepts it (memorandum-accept); it lapses unless accepted again each year. An external agency's agreement
-must also cover the levels (`access agreement draft --level`): 3 for a class, 1 and 3 for agency:OWNER, 4 for level 4."#;
+must also cover the levels (`access agreement draft --level`): 3 for a class or a list, 1 and 3 for agency:OWNER,
+4 for level 4."#;
 
 /// A memorandum.
 #[derive(Debug, clap::Args)]
@@ -56,7 +57,8 @@ pub struct Draft {
     /// Agency that owns the records; must be yours.
     #[arg(long, value_name = "A")]
     pub owner: String,
-    /// A class of the owner's records of level 3: agency:OWNER, or OWNER/name.
+    /// A class of the owner's records of level 3: agency:OWNER, or OWNER/name. Or one of its lists of level 1:
+    /// OWNER/list:SOURCE.
     #[arg(long, value_name = "C", group = "subject")]
     pub class: Option<String>,
     /// Share the owner's level 4 records that also name the user.

@@ -32,6 +32,8 @@
 use crate::access::denial::Denial;
 use crate::access::function::Function;
 use crate::access::grants::{Grants, Sight, sight, why_hidden};
+use crate::access::lists;
+use crate::base::ids::SourceList;
 use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::time::UnixMillis;
 use crate::records::labels::Labels;
@@ -41,12 +43,28 @@ use crate::records::record::StoredRecord;
 /// Data whose visibility is decided by labels.
 pub trait Labelled {
     fn labels(&self) -> Labels;
+
+    /// The list whose grant also makes it visible.
+    #[doc(hidden)]
+    fn granted_list(&self) -> Option<&SourceList> {
+        None
+    }
 }
 
 impl Labelled for StoredRecord {
     fn labels(&self) -> Labels {
         Labels::of(&self.header)
     }
+
+    fn granted_list(&self) -> Option<&SourceList> {
+        lists::of(&self.header)
+    }
+}
+
+/// Why content is hidden, or `None` if it is visible.
+fn denial_of(grants: &Grants, content: &impl Labelled) -> Option<Denial> {
+    let labels = content.labels();
+    why_hidden(grants, &labels).filter(|_| !grants.opens_list(&labels, content.granted_list()))
 }
 
 /// Content whose labels have not been checked. Its `Debug` output omits the content.
@@ -152,7 +170,7 @@ impl<T> Withheld<T> {
 
 /// Opens content if the caller may see it. The reason for a denial is for the audit log only.
 pub fn admit<T: Labelled>(grants: &Grants, hidden: Hidden<T>) -> Result<Visible<T>, Denial> {
-    match why_hidden(grants, &hidden.0.labels()).filter(|_| !planted(KnownBug::HiddenRecordOpened)) {
+    match denial_of(grants, &hidden.0).filter(|_| !planted(KnownBug::HiddenRecordOpened)) {
         None => Ok(Visible(hidden.0)),
         Some(denial) => Err(denial),
     }
@@ -166,9 +184,11 @@ pub fn without_gate<T>(hidden: Hidden<T>) -> Visible<T> {
 
 /// Opens as much of a record as the caller may see when using `function`.
 pub fn show<T: Labelled>(grants: &Grants, hidden: Hidden<T>, on_primary: bool, function: Function) -> Seen<T> {
-    match sight(grants, &hidden.0.labels(), on_primary, function) {
+    let labels = hidden.0.labels();
+    match sight(grants, &labels, on_primary, function) {
         _ if planted(KnownBug::HiddenRecordOpened) => Seen::Full(Visible(hidden.0)),
         Sight::Full => Seen::Full(Visible(hidden.0)),
+        _ if grants.opens_list(&labels, hidden.0.granted_list()) => Seen::Full(Visible(hidden.0)),
         Sight::Primary => Seen::Primary(OnPrimary(hidden.0)),
         Sight::None => Seen::Nothing,
     }
@@ -176,6 +196,6 @@ pub fn show<T: Labelled>(grants: &Grants, hidden: Hidden<T>, on_primary: bool, f
 
 /// Wraps a match for the audit log if the caller may not see it; otherwise returns `None`.
 pub fn withhold<T: Labelled>(grants: &Grants, hidden: Hidden<T>) -> Option<Withheld<T>> {
-    let denial = why_hidden(grants, &hidden.0.labels())?;
+    let denial = denial_of(grants, &hidden.0)?;
     Some(Withheld { content: hidden.0, denial })
 }

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use crate::access::denial::Denial;
 use crate::access::function::Function;
 use crate::access::labels::ClassId;
+use crate::access::lists;
 use crate::access::principal::Principal;
-use crate::base::ids::{AgencyId, UserId};
+use crate::base::ids::{AgencyId, SourceList, UserId};
 use crate::records::labels::{Label, Labels, Visibility};
 use crate::records::record::Dataset;
 
@@ -71,6 +72,40 @@ impl Grants {
     /// The label for searching the level 4 index.
     pub fn user_label(&self) -> Label {
         Label::User(self.user.clone())
+    }
+
+    /// Whether the caller was granted one of an owner's [lists].
+    #[doc(hidden)]
+    pub fn has_list(&self, owner: &AgencyId, list: &SourceList) -> bool {
+        self.lists_of(owner).any(|source| source == list.as_str())
+    }
+
+    /// Whether the caller was granted any list.
+    #[doc(hidden)]
+    pub fn has_lists(&self) -> bool {
+        self.classes.iter().any(lists::is_list)
+    }
+
+    /// Whether a record with these labels can be in a list that the caller was granted. The lookout index does not know
+    /// a record's list, so it takes this as an upper bound, and the stored record decides.
+    #[doc(hidden)]
+    pub fn may_have_list(&self, labels: &Labels) -> bool {
+        labels.dataset == Dataset::Tecs
+            && labels.visibility == Visibility::LevelOne
+            && self.lists_of(&labels.owner).next().is_some()
+    }
+
+    /// Whether the grant of its list makes a record visible. No grant opens an enhanced document, whose labels are
+    /// never those of level 1 (R19).
+    #[doc(hidden)]
+    pub fn opens_list(&self, labels: &Labels, list: Option<&SourceList>) -> bool {
+        list.is_some_and(|list| self.may_have_list(labels) && self.has_list(&labels.owner, list))
+    }
+
+    /// The sources of an owner that the caller was granted. An agreement must name their dataset (R06).
+    fn lists_of<'a>(&'a self, owner: &'a AgencyId) -> impl Iterator<Item = &'a str> {
+        let sources = self.classes.iter().filter_map(move |class| lists::source_of(class, owner));
+        sources.filter(move |_| self.agreed(Dataset::Tecs))
     }
 
     fn agreed(&self, dataset: Dataset) -> bool {

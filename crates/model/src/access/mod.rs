@@ -13,6 +13,8 @@ pub mod grants;
 pub mod id_token;
 pub mod interface;
 #[doc(hidden)]
+pub mod lists;
+#[doc(hidden)]
 pub mod passkey;
 pub mod people;
 pub mod policy_bundle;

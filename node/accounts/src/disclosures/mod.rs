@@ -256,7 +256,9 @@ impl DisclosureService {
     ) -> Result<StoredRecord, ApiError> {
         let newest = self.reader.get_visible(admitted, case.record).await?.into_inner();
         let object = Object { owner_approves: case.owner_approves(&newest.header.owner), ..Object::of(&newest.header) };
-        self.gate.may(admitted, Act::Export, object)?;
+        if !self.gate.list_allows(admitted, Act::Export, &newest.header, &object) {
+            self.gate.may(admitted, Act::Export, object)?;
+        }
         match version {
             Some(version) if version != newest.header.version => {
                 let found = self.shards.fresh(admitted, case.record).await?.version(DATASET, case.record, version);

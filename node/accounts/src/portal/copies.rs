@@ -1,6 +1,6 @@
 //! Authorises and audits printouts and downloads.
 
-use access::{Act, Object};
+use access::Act;
 use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::audit::event::EventKind;
@@ -29,7 +29,7 @@ impl PortalService {
         for id in ids {
             let record = self.store.any(id, 0).await?.ok_or(ApiError::NoRecord)?;
             let record = admitted.visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)?;
-            self.gate.may(admitted, act, Object::of(&record.get().header))?;
+            self.gate.may_on(admitted, act, &record.get().header)?;
             if admitted.authorised.as_ref().is_some_and(|on| on.known.agency.external) {
                 let caller_agency = admitted.caller.agency.as_str();
                 self.writer.transfer_fault(admitted, &record.get().header, caller_agency, None)?.map_or(Ok(()), Err)?;

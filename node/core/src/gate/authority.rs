@@ -10,7 +10,7 @@ use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::passkey;
 use model::access::people::profile::AccountState;
-use model::access::principal::Category;
+use model::access::principal::{Category, ClassId};
 use model::access::session::{
     Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
 };
@@ -432,6 +432,23 @@ impl Authority {
         on.known.decide(&on.policies.1, request).allowed
     }
 
+    /// Whether an action would be allowed if the caller had the record's dataset and were one of its owner's members;
+    /// nothing is counted.
+    pub(super) fn would_allow_as_member(
+        &self,
+        on: &Authorised,
+        caller: &Caller,
+        act: Act,
+        object: Object,
+        now: UnixMillis,
+    ) -> bool {
+        let Some(function) = on.function else { return false };
+        let mut member = on.known.as_holder_of(function).into_owned();
+        member.datasets.insert(object.labels.dataset);
+        member.classes.insert(ClassId::members(&object.labels.owner));
+        on.policies.1.decide(&member, &self.request(on, caller, act, function, Some(object), now)).allowed
+    }
+
     fn denied(&self, codes: Vec<Denial>) -> ApiError {
         let denial = codes.first().copied().unwrap_or(Denial::Closed);
         self.metrics.denied.with_label_values(&[denial.code()]).inc();
@@ -599,6 +616,11 @@ fn require_step_up(function: Option<Function>, session: Option<&Session>, now: U
 }
 
 impl Authorised {
+    /// Whether a system makes this call itself, as opposed to the cluster doing work that the system ordered earlier.
+    pub(crate) fn is_call_of_system(&self) -> bool {
+        matches!(self.proof, Proof::System { .. }) && !self.delegated
+    }
+
     /// The session and privileges, for the audit event.
     fn circumstances(&self) -> Circumstances {
         let principal = &self.known.principal;

@@ -8,7 +8,7 @@ use access::{Bundle, Memo, Request, Verdict};
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::people::floor::Epochs;
-use model::access::people::principal::{epochs, grants_by, links_of, narrowed, system_principal};
+use model::access::people::principal::{epochs, grant_lists, grants_by, links_of, narrowed, system_principal};
 use model::access::people::{Agency, Agreement, Memorandum, Profile};
 use model::access::principal::{Category, Principal};
 use model::access::team::under_profile;
@@ -200,8 +200,9 @@ impl Callers {
             let index = state.position()?.applied.map_or(0, |id| id.index);
             let Some(of) = state.agency(agency)? else { return Ok(None) };
             let links = links_of(state.agreements(agency)?, system, certificate);
-            Ok(system_principal(&of, &links, system, now)
-                .map(|principal| (Facts { principal, agency: of, agreements: links, memoranda: Vec::new() }, index)))
+            let Some(mut principal) = system_principal(&of, &links, system, now) else { return Ok(None) };
+            let memoranda = grant_lists(&mut principal, state.memoranda_for(system, agency)?, now);
+            Ok(Some((Facts { principal, agency: of, agreements: links, memoranda }, index)))
         })?;
         let (facts, index) = found.ok_or(Unknown::Nobody)?;
         let epochs = Epochs { user: 0, agency: facts.agency.epoch };

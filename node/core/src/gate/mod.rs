@@ -10,6 +10,7 @@ pub mod cut;
 mod delegation;
 mod denials;
 mod known;
+mod lists;
 mod need;
 mod permits;
 mod port_quotas;

@@ -11,7 +11,7 @@ use node_core::audit::Released;
 use node_core::gate::{Admitted, PRIMARY};
 use node_core::runtime::error::ApiError;
 use node_core::services::partners::consult::{KEPT_MS, OutgoingQuery, wrong_state};
-use node_core::services::partners::directory::{Partner, is_system};
+use node_core::services::partners::directory::{Partner, is_system, query_owner};
 use node_core::services::requests::request_id;
 use node_core::services::writing::handlers::Reply;
 use prost::Message;
@@ -57,7 +57,10 @@ impl FederationService {
         {
             return Err(Invalid::new("purpose", "`primary` is only for holders of primary-query".into()).into());
         }
-        let partners = choose(self.current_partners(admitted).await?, &request)?;
+        let mut partners = self.current_partners(admitted).await?;
+        // Criminal histories are only for people.
+        partners.retain(|it| it.service != QueryService::Iii || !is_system(admitted));
+        let partners = choose(partners, &request)?;
         if partners.is_empty() {
             return Err(wrong_state("no query partner is enabled; partners need an interface and feature level 9"));
         }
@@ -69,11 +72,8 @@ impl FederationService {
         Box::pin(self.queue_query(admitted, ASK.kind, call_id, &request_bytes, outgoing)).await
     }
 
-    /// The partners as of every acknowledged change, for a user who is about to send them something.
+    /// The partners as of every acknowledged change, for a caller who is about to send them something.
     pub(super) async fn current_partners(&self, admitted: &Admitted) -> Result<Vec<Partner>, ApiError> {
-        if is_system(admitted) {
-            return Err(ApiError::NotAPerson);
-        }
         self.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
         self.consultations.query_partners()
     }
@@ -88,7 +88,7 @@ impl FederationService {
     ) -> Reply<message::ChangeResponse> {
         // A request id sorts by time, so partners get the oldest query first.
         let id = RecordId(request.0);
-        outgoing.query.user = admitted.caller.user.to_string();
+        outgoing.query.user = query_owner(admitted);
         let (batch, audited) = self.consultations.queued(admitted, id, None, outgoing).await?;
         let changed = self.writer.write_entries_audited(&audited, event, request, content, batch).await?;
         Ok(Released::by_outbox(&Changed { id, version: 1, ..changed }, Vec::new()))

@@ -6,7 +6,7 @@ use model::screening::verdict::Findings;
 use node_core::audit::Unreleased;
 use node_core::gate::Admitted;
 use node_core::services::partners::consult::{Consultation, KEPT_MS, flags_of, no_query, term};
-use node_core::services::partners::directory::is_system;
+use node_core::services::partners::directory::query_owner;
 use node_core::services::partners::follow::{TICKET, Ticket};
 use node_core::services::verdict::PartyFindings;
 use node_core::services::writing::handlers::Reply;
@@ -25,8 +25,7 @@ impl FederationService {
         request: message::FollowPartnersRequest,
     ) -> Reply<message::FollowPartnersResponse> {
         let ticket = self.records.decrypt_page_token(&request.token).and_then(|bytes| Ticket::decode(&*bytes).ok());
-        let is_own =
-            |it: &Ticket| it.kind == TICKET && it.user == admitted.caller.user.as_str() && !is_system(admitted);
+        let is_own = |it: &Ticket| it.kind == TICKET && it.user == query_owner(admitted);
         let ticket = ticket.filter(is_own).ok_or_else(no_query)?;
         let encounter: RequestId = ticket.encounter.parse()?;
         if admitted.at.since(encounter.time()) >= KEPT_MS {

@@ -58,6 +58,9 @@ impl FederationService {
         request: message::AskPersonnelRequest,
     ) -> Reply<message::ChangeResponse> {
         let call_id = request_id(&request.request_id)?;
+        if admitted.is_system() {
+            return Err(ApiError::NotAPerson);
+        }
         let mut partners = self.current_partners(admitted).await?;
         partners.retain(|it| it.service == QueryService::Personnel);
         if partners.len() != 1 {

@@ -8,7 +8,7 @@ use node_core::audit::Unreleased;
 use node_core::gate::{Admitted, Need};
 use node_core::runtime::error::ApiError;
 use node_core::services::partners::consult::{no_query, term};
-use node_core::services::partners::directory::is_system;
+use node_core::services::partners::directory::query_owner;
 use node_core::services::partners::result::Answers;
 use node_core::services::partners::stored::folder;
 use node_core::services::writing::handlers::Reply;
@@ -30,8 +30,7 @@ impl FederationService {
         let id = query_id(id)?;
         self.entries.catch_up(folder(id), admitted.left()?).await?;
         let answers = self.consultations.stored_answers(id).await?;
-        let is_own = !is_system(admitted) && answers.query.user == admitted.caller.user.as_str();
-        if is_own { Ok(answers) } else { Err(no_query()) }
+        if answers.query.user == query_owner(admitted) { Ok(answers) } else { Err(no_query()) }
     }
 
     pub(super) async fn federated_result(

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::access::function::Function;
 use model::access::grants::{Grants, visible};
 use model::access::interface::{DataType, Declaration, ItemKind, interface_of};
+use model::access::lists;
 use model::access::people::{Agreement, Memorandum};
 use model::access::principal::{AgreementScope, ClassId, Principal};
 use model::base::ids::{AgencyId, GroupId, SourceList, UserId};
@@ -79,7 +80,17 @@ impl FeedService {
 }
 
 impl Rights {
-    fn open(&self, level: AccessLevel, labels: &Labels) -> bool {
+    /// `list` is the record's source, if the grant of a list covers its kind.
+    fn open(&self, level: AccessLevel, labels: &Labels, list: Option<&SourceList>) -> bool {
+        // Like every memorandum for a class, that for a list counts only if the agreement names level 3.
+        let is_granted = |list: &SourceList| {
+            self.levels.contains(&AccessLevel::Three)
+                && self.datasets.contains(&labels.dataset)
+                && self.classes.contains(&lists::class(labels.owner.as_str(), list.as_str()))
+        };
+        if level == AccessLevel::One && list.is_some_and(is_granted) {
+            return true;
+        }
         // Level 4 is for named people only.
         if level == AccessLevel::Four || !self.levels.contains(&level) || !self.datasets.contains(&labels.dataset) {
             return false;
@@ -99,7 +110,7 @@ impl Rights {
 
     /// Whether these rights cover a record.
     pub fn cover(&self, header: &RecordHeader) -> bool {
-        header.kind != RecordKind::EnhancedDocument && self.open(header.level, &Labels::of(header))
+        header.kind != RecordKind::EnhancedDocument && self.open(header.level, &Labels::of(header), lists::of(header))
     }
 }
 
@@ -158,7 +169,8 @@ impl Scope {
     pub fn class_of_purged(&self, Purged { audience: it, created, list }: &Purged) -> Option<(DataType, ItemKind)> {
         let class = self.class(it.kind, list.as_ref(), (&it.owner, &created.by), created.at)?;
         let labels = Labels::new(it.dataset, &it.owner, it.level, &it.labels, &created.by);
-        (it.kind != RecordKind::Moir && self.rights.open(it.level, &labels)).then_some(class)
+        let list = list.as_ref().filter(|_| lists::covers(it.kind));
+        (it.kind != RecordKind::Moir && self.rights.open(it.level, &labels, list)).then_some(class)
     }
 
     fn class(

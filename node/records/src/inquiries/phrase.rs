@@ -1,7 +1,6 @@
 //! Finds a phrase in the narratives of subject records and cases, or an address of a lookout or subject record. The
 //! index finds the records that have all words of the phrase, or enough words of the address.
 
-use access::Object;
 use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::audit::event::EventKind;
@@ -186,7 +185,7 @@ impl InquiryService {
         record: StoredRecord,
     ) -> Result<Option<Row>, ApiError> {
         let header = record.header.clone();
-        if header.state != RecordState::Active || !self.gate.would_open(viewer, Object::of(&header)) {
+        if header.state != RecordState::Active || !self.gate.would_read(viewer, &header) {
             return Ok(None);
         }
         let Ok(seen) = viewer.visibility.admit(Hidden::new(record)) else { return Ok(None) };
@@ -218,7 +217,7 @@ impl InquiryService {
         record: StoredRecord,
     ) -> Result<Option<Row>, ApiError> {
         let header = record.header.clone();
-        if header.state != RecordState::Active || !self.gate.would_open(viewer, Object::of(&header)) {
+        if header.state != RecordState::Active || !self.gate.would_read(viewer, &header) {
             return Ok(None);
         }
         let (name, texts, time_and_port) = if header.kind == RecordKind::Subject {

@@ -1,7 +1,6 @@
 //! Decrypts a record of any kind under the access rule of that kind. Nothing else in this service decrypts a person's
 //! record for the caller.
 
-use access::Object;
 use model::access::admit::{Hidden, Visible};
 use model::access::function::Function;
 use model::base::ids::RecordId;
@@ -145,7 +144,7 @@ impl PersonService {
         let Ok(stored) = visible.and_then(|it| reader.visibility.admit(Hidden::new(it.into_inner()))) else {
             return Ok(None);
         };
-        if !self.gate.would_open(reader, Object::of(&stored.get().header)) {
+        if !self.gate.would_read(reader, &stored.get().header) {
             return Ok(None);
         }
         let Some((body, people)) = self.body_of(readers, reader, stored.get()).await? else { return Ok(None) };

@@ -72,7 +72,8 @@ pub fn of(record: &StoredRecord, records: &Records, tables: &Tables) -> Result<O
     keys.extend(content.birth_dates.iter().flat_map(|date| names::birth(*date, &keyed).0).map(|(key, _)| key));
     keys.sort_unstable();
     keys.dedup();
-    Ok(Some(Entry { id: header.id, kind: header.kind, labels: Labels::of(header), created: header.created.at, keys }))
+    let (labels, list) = (Labels::of(header), model::access::lists::of(header).cloned());
+    Ok(Some(Entry { id: header.id, kind: header.kind, labels, list, created: header.created.at, keys }))
 }
 
 #[derive(Default)]

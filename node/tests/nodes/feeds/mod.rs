@@ -2,6 +2,7 @@
 
 mod content;
 mod handover;
+mod lists;
 mod resuming;
 mod sharing;
 

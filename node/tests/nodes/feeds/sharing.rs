@@ -7,14 +7,15 @@ use model::storage::view::Write;
 use model::storage::{MemoryRows, Overlay};
 
 use super::*;
+use crate::interfaces::with;
 
-/// Writes an accepted memorandum of CBP directly into every replica. Accepting one through the API takes a user of a
-/// third agency, and this cluster has none.
-fn store_memorandum(hub: &Hub, id: &str) {
+/// Writes an accepted memorandum directly into every replica; it is CBP's for FBI unless `changed` replaces terms.
+/// Accepting one through the API takes a user of a third agency, and this cluster has none.
+pub(super) fn store_memorandum(hub: &Hub, id: &str, changed: Value) {
     let now = new_id().time();
     let terms = json!({"owner": "CBP", "subject": [1, "agency:CBP"], "grantee": [1, "FBI"], "verbs": [InterfaceExchange],
         "from": now.before(60_000), "to": now.years_later(1)});
-    let stamp = json!({"by": "custodian", "at": now});
+    let (terms, stamp) = (with(terms, changed), json!({"by": "custodian", "at": now}));
     let memorandum =
         json!({"id": id, "terms": terms, "stage": "accepted", "drafted": stamp, "accepted": stamp, "version": 2});
     let mut rows = Overlay::new(MemoryRows::EMPTY);
@@ -55,7 +56,7 @@ fn a_feed_sends_existing_records_then_changes_within_its_agreement() {
 
     // A memorandum shares level 3 records. When it ends, the feed withdraws only those that it had sent.
     for memorandum in ["m-1", "m-2"] {
-        store_memorandum(&hub, memorandum);
+        store_memorandum(&hub, memorandum, json!({}));
         assert_eq!(partner.names(&hub), ["Ada Right", "Cy Three"]);
         hub.user("isa-drafter")
             .call("Memoranda/Advance", json!({"memorandum": memorandum, "step": "end", "expected_version": 2}));

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::access::function::Function;
 use crate::access::grants::Grants;
 use crate::access::labels::ClassId;
+use crate::access::lists;
 use crate::access::people::duty::may_hold;
 use crate::access::people::{Agency, Agreement, Memorandum, Profile, Role};
 use crate::access::principal::{AgreementScope, BackgroundKind, Category, Principal};
@@ -157,6 +158,18 @@ pub fn system_principal(agency: &Agency, links: &[Agreement], system: &UserId, n
     })
 }
 
+/// Gives a system the lists that memoranda grant to its agency, and returns those memoranda. A memorandum that names
+/// users is for people, even if one has the system's name.
+#[doc(hidden)]
+pub fn grant_lists(system: &mut Principal, mut memoranda: Vec<Memorandum>, now: UnixMillis) -> Vec<Memorandum> {
+    memoranda.retain(|one| {
+        let is_for_agency = one.is_for(&system.user, &system.agency) && !one.names(&system.user);
+        is_for_agency && lists::is_list(&one.class()) && one.in_force(now)
+    });
+    system.classes.extend(memoranda.iter().map(Memorandum::class));
+    memoranda
+}
+
 /// What a caller sees through one function. Only the agreements and memoranda that name the function count, each with
 /// its own datasets, levels and class (R06, R17, R29).
 pub fn grants_by(
@@ -186,8 +199,9 @@ pub fn narrowed(
         narrowed.level_one &= levels.contains(&AccessLevel::One);
         agreed_levels = Some(levels);
     }
-    // A caller's classes do not record which functions they apply to (R13).
-    let background = caller.background.map(|(kind, _)| kind);
+    // A caller's classes do not record which functions they apply to (R13). A system has no investigation, yet
+    // keeps its lists. Nobody gains by that, because classes are only removed here.
+    let background = Some(caller.background.map_or(BackgroundKind::Full, |(kind, _)| kind));
     let with_verb = memoranda.iter().filter(|one| one.has_verb(function));
     let granted = memorandum_classes(&caller.user, &caller.agency, background, agreed_levels.as_ref(), with_verb, now);
     let own_agency_class = ClassId::members(&caller.agency);

@@ -43,6 +43,7 @@ pub async fn draft(cx: Cx) -> Reply {
         to: form.get("to").into(),
         subject: Some(match form.get("level") {
             "4" => Subject::LevelFour(v1::Nothing {}),
+            "list" => Subject::Class(model::access::lists::class(&cx.session()?.agency, form.get("class")).0),
             _ => Subject::Class(form.get("class").into()),
         }),
     });

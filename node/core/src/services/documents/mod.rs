@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use access::Object;
+use access::{Act, Object};
 use futures_util::future::join_all;
 use model::access::admit::{Hidden, Seen};
 use model::base::ids::{GroupId, RecordId, Token};
@@ -154,8 +154,16 @@ impl DocumentLookup {
         shown: &ShownDocument,
         known: &Documents,
     ) -> Result<message::DocumentStanding, ApiError> {
-        let may_see = |header: &RecordHeader| self.gate.would_open(admitted, Object::of(header));
-        self.standing_among(shown, admitted.at, &admitted.visibility, &may_see, known)
+        let may_see = |header: &RecordHeader| self.gate.would_read(admitted, header);
+        let standing = self.standing_among(shown, admitted.at, &admitted.visibility, &may_see, known)?;
+        let is_left_out = |it: &StoredRecord| it.header.kind == RecordKind::EnhancedDocument && !may_see(&it.header);
+        if is_reported(&standing) || !admitted.visibility.at_the_lane() || !known.records.iter().any(is_left_out) {
+            return Ok(standing);
+        }
+        // A lost, stolen or revoked card refers its holder even if the officer was not granted its list.
+        let may_warn = |it: &RecordHeader| self.gate.would_allow_if_granted(admitted, Act::Read, Object::of(it));
+        let unlimited = self.standing_among(shown, admitted.at, &admitted.visibility, &may_warn, known)?;
+        Ok(if is_reported(&unlimited) { unlimited } else { standing })
     }
 
     /// The status of the first of these documents that is reported lost, stolen or revoked, as far as the caller may

@@ -24,7 +24,7 @@ use crate::records::entries::{Batch, Entries, Expect, is_conflict};
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
 use crate::services::documents::DocumentLookup;
-use crate::services::partners::directory::Partner;
+use crate::services::partners::directory::{Partner, query_owner};
 use crate::services::partners::link::PartnerLinks;
 use crate::services::partners::repeat::Unfinished;
 use crate::services::partners::result::Answers;
@@ -177,7 +177,7 @@ impl Consultations {
         };
         if earlier.is_none() {
             Box::pin(self.add_chip_subjects(requester, &mut query, &wanted.chip_zones)).await?;
-            (query.user, query.expires_ms) = (requester.caller.user.to_string(), requester.at.after(KEPT_MS).0);
+            (query.user, query.expires_ms) = (query_owner(requester), requester.at.after(KEPT_MS).0);
         }
         let mut requester = requester.renewed(requester.left()?);
         // The event of the row or the manifest already names the traveller.

@@ -20,13 +20,26 @@ pub struct Partner {
     pub deadline_ms: u32,
 }
 
-/// Whether the caller is a system and not a signed-on user. Only people can be certified to query partners, so systems
-/// neither ask partners nor learn of them.
+/// Whether the caller is not a signed-on user: a system, or the cluster doing work that was ordered earlier.
 pub fn is_system(admitted: &Admitted) -> bool {
     admitted.authorised.is_some() && admitted.session().is_none()
 }
 
+/// The name under which a caller's queries are kept. No user name has a space, so a system never shares one with a user
+/// or with another agency's system.
+pub fn query_owner(admitted: &Admitted) -> String {
+    let caller = &admitted.caller;
+    if is_system(admitted) { format!("system {} {}", caller.agency, caller.user) } else { caller.user.to_string() }
+}
+
 impl Consultations {
+    /// Whether the caller neither asks partners nor learns of them: it is not a signed-on user, nor a system that calls
+    /// under an agreement which names `ncic-query`.
+    pub(super) fn is_kept_from_partners(&self, admitted: &Admitted) -> bool {
+        let is_calling = admitted.authorised.as_ref().is_some_and(|on| on.is_call_of_system());
+        is_system(admitted) && !(is_calling && self.gate.may_use(admitted, Function::NcicQuery))
+    }
+
     pub fn query_partners(&self) -> Result<Vec<Partner>, ApiError> {
         let partner = |declaration: Declaration| {
             let query = declaration.query.filter(|_| declaration.enabled && !declaration.compares_faces())?;
@@ -56,15 +69,16 @@ impl Consultations {
     }
 
     /// The partners that an answer from local records alone has not checked. None if there are none, or if the caller
-    /// is a system.
+    /// is kept from partners.
     pub fn partner_coverage(&self, admitted: &Admitted) -> Option<message::PartnerCoverage> {
-        if is_system(admitted) {
-            return None;
-        }
         // An error must not read as "there are no partners".
         let unknown = |_| message::PartnerCoverage { names: vec!["unknown".into()], ..Default::default() };
         let mut coverage = self.declared_coverage().unwrap_or_else(unknown);
-        if coverage.names.is_empty() && coverage.on_request.is_empty() {
+        if is_system(admitted) {
+            // Criminal histories are only for people.
+            coverage.on_request.clear();
+        }
+        if (coverage.names.is_empty() && coverage.on_request.is_empty()) || self.is_kept_from_partners(admitted) {
             return None;
         }
         coverage.certified = self.gate.with_function(admitted, Function::NcicQuery).is_some();
@@ -83,8 +97,8 @@ impl Consultations {
         if admitted.on_island {
             return Err(PartnerStatus::Offline);
         }
-        let requester = self.gate.with_function(admitted, Function::NcicQuery).filter(|_| !is_system(admitted));
-        requester.ok_or(PartnerStatus::NotCertified)
+        let requester = self.gate.with_function(admitted, Function::NcicQuery);
+        requester.filter(|_| !self.is_kept_from_partners(admitted)).ok_or(PartnerStatus::NotCertified)
     }
 
     fn declared_coverage(&self) -> Result<message::PartnerCoverage, ApiError> {

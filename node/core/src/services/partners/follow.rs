@@ -13,7 +13,7 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::gap_texts::NOT_FOR_SYSTEMS;
 use crate::services::partners::consult::{Consultation, Consultations, flags_of, unchecked};
-use crate::services::partners::directory::is_system;
+use crate::services::partners::directory::query_owner;
 use crate::services::partners::status::PartnerStatus;
 use crate::services::verdict::{Flags, PartyFindings};
 
@@ -64,7 +64,7 @@ impl Consultations {
     pub(crate) fn partners_not_asked(&self, admitted: &Admitted) -> Flags {
         let mut flags = Flags::default();
         if !self.partner_names().is_empty() {
-            let gap = if is_system(admitted) { NOT_FOR_SYSTEMS } else { NOT_FOR_ENTITIES };
+            let gap = if self.is_kept_from_partners(admitted) { NOT_FOR_SYSTEMS } else { NOT_FOR_ENTITIES };
             flags.add_gap(Flag::PartnerUnchecked, gap.into());
         }
         flags
@@ -84,8 +84,8 @@ impl Consultations {
         }
         let requester = match self.partner_caller(admitted) {
             Ok(requester) => requester,
-            // A system does not learn which partners there are.
-            Err(_) if is_system(admitted) => {
+            // Such a system does not learn which partners there are.
+            Err(_) if self.is_kept_from_partners(admitted) => {
                 let mut flags = Flags::default();
                 flags.add_gap(Flag::PartnerUnchecked, NOT_FOR_SYSTEMS.into());
                 return flags;
@@ -138,7 +138,7 @@ impl Consultations {
         let (party, travellers) = local_flags.verdicts(local);
         let ticket = Ticket {
             kind: TICKET.into(),
-            user: admitted.caller.user.to_string(),
+            user: query_owner(admitted),
             encounter: admitted.request.to_string(),
             request: Some(request),
             local: [party].into_iter().chain(travellers).collect(),

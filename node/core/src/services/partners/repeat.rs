@@ -12,6 +12,7 @@ use crate::gate::Admitted;
 use crate::records::entries::{Batch, Expect};
 use crate::runtime::error::ApiError;
 use crate::services::partners::consult::{Consultation, Consultations};
+use crate::services::partners::directory::query_owner;
 use crate::services::partners::stored::folder;
 
 const REPEATED_WITHIN_MS: u64 = 120_000;
@@ -30,7 +31,7 @@ impl Unfinished {
 
 impl Consultations {
     fn check_digest(&self, requester: &Admitted, wanted: &Consultation) -> Token {
-        let mut bytes = [requester.caller.user.as_str().as_bytes(), b"\n", &wanted.request.encode_to_vec()].concat();
+        let mut bytes = [query_owner(requester).as_bytes(), b"\n", &wanted.request.encode_to_vec()].concat();
         bytes.extend_from_slice(wanted.chip_zones.join("\0").as_bytes());
         self.records.keys().ring().content(&bytes)
     }

@@ -4,7 +4,7 @@ pub mod events;
 
 use std::sync::Arc;
 
-use access::{Act, Object};
+use access::Act;
 use model::access::admit::{Hidden, Visible};
 use model::access::denial::Denial;
 use model::audit::event::{EventPayload, ResultRef};
@@ -190,13 +190,13 @@ impl RecordReader {
     ) -> Result<Visible<StoredRecord>, ApiError> {
         let record = self.shards.fresh(admitted, id).await?.get(kind.spec().dataset, id).await?;
         let record = require_visible_as(&admitted.visibility, kind, record)?;
-        self.gate.may(admitted, act, Object::of(&record.get().header))?;
+        self.gate.may_on(admitted, act, &record.get().header)?;
         Ok(record)
     }
 
     /// Checks the access policies for a record that its labels make visible. If they deny it, it is hidden (R13).
     pub fn readable(&self, admitted: &Admitted, record: &Visible<StoredRecord>) -> Result<(), ApiError> {
-        self.gate.may(admitted, Act::Read, Object::of(&record.get().header)).map_err(|error| match error {
+        self.gate.may_on(admitted, Act::Read, &record.get().header).map_err(|error| match error {
             ApiError::Denied { denial, .. } => ApiError::Hidden(denial),
             other => other,
         })

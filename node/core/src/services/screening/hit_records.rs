@@ -1,7 +1,6 @@
 //! Screens an entity and adds the full records of the best hits to the answer, so that the caller needs no second call
 //! to read them.
 
-use access::Object;
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::EventPayload;
@@ -84,7 +83,7 @@ impl ScreeningService {
                 newest => newest?.filter(|record| record.header.version == hit.version),
             };
             let Ok(stored) = require_visible(&viewer.visibility, newest) else { continue };
-            if !self.gate.would_open(viewer, Object::of(&stored.get().header)) {
+            if !self.gate.would_read(viewer, &stored.get().header) {
                 continue;
             }
             let record = self.records.message(&stored)?;

@@ -21,9 +21,9 @@ pub const BYTES_MAX: u64 = 4 << 30;
 /// The `User-Agent` header, unless the caller gives another.
 #[doc(hidden)]
 pub const USER_AGENT: &str = concat!("portcullis/", env!("CARGO_PKG_VERSION"));
-const ATTEMPTS: u32 = 4;
-const FIRST_PAUSE: Duration = Duration::from_millis(500);
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+pub(crate) const ATTEMPTS: u32 = 4;
+pub(crate) const FIRST_PAUSE: Duration = Duration::from_millis(500);
+pub(crate) const PAUSE_MAX: Duration = Duration::from_secs(60);
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 const DURATION_MAX: Duration = Duration::from_secs(30 * 60);
 
@@ -68,7 +68,7 @@ pub fn download(
 /// A secret for one server.
 pub struct Token {
     host: String,
-    header: HeaderValue,
+    pub(crate) header: HeaderValue,
 }
 
 impl Token {
@@ -79,6 +79,10 @@ impl Token {
         let mut header = HeaderValue::from_str(&format!("{scheme}{secret}")).ok()?;
         header.set_sensitive(true);
         Some(Self { host: host.to_string(), header })
+    }
+
+    pub(crate) fn is_for(&self, uri: &Uri) -> bool {
+        uri.host().is_some_and(|host| host.eq_ignore_ascii_case(&self.host))
     }
 }
 
@@ -104,7 +108,7 @@ pub fn download_as(
     tokens: &[Token],
 ) -> Result<Option<Validator>, DownloadError> {
     let (agent, uri) = (agent(user_agent, url, authorities)?, url.parse::<Uri>().map_err(|_| DownloadError::Url)?);
-    let token = tokens.iter().find(|token| uri.host().is_some_and(|host| host.eq_ignore_ascii_case(&token.host)));
+    let token = tokens.iter().find(|token| token.is_for(&uri));
     for failures in 0..ATTEMPTS - 1 {
         let server_pause = match attempt(&agent, url, token, known, to) {
             Err(DownloadError::Transfer(_)) => None,

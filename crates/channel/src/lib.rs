@@ -13,6 +13,8 @@ pub mod https;
 mod names;
 pub mod oidc;
 mod open;
+#[doc(hidden)]
+pub mod paced;
 mod revocation;
 pub mod root_key;
 mod secured;

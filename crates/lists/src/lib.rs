@@ -32,11 +32,11 @@ mod references;
 pub mod schemas;
 mod source;
 mod spill;
+mod trees;
 pub mod un;
 mod un_document;
 mod un_entry;
 mod watch_list;
-mod xml;
 
 #[cfg(test)]
 mod csv_test;
@@ -68,6 +68,8 @@ pub use options::{ReadOptions, TableOptions};
 pub use options::{mapping, open_by_content};
 #[doc(hidden)]
 pub use packed::lower_temporary_bytes_max;
+#[doc(hidden)]
+pub use published::interpol;
 pub use reader::{
     Reader, open, open_crossings, open_crossings_with, open_documents, open_documents_with, open_papers, open_subjects,
     open_subjects_with, open_with,

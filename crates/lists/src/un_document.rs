@@ -4,8 +4,8 @@ use model::base::limits::NUMBER_CHARS_MAX;
 use model::identity::country::code_of;
 use model::identity::number::normalise_number;
 use model::records::lookout::{Document, DocumentKind, DocumentState};
+use xml::Node;
 
-use super::xml::Node;
 use super::{fields, prose};
 
 /// Parses an `INDIVIDUAL_DOCUMENT` into a document that can be found by its number, and a note for officers.

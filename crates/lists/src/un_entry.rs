@@ -3,10 +3,10 @@
 use model::base::date::{BirthDate, PartialDate};
 use model::base::limits::NAME_CHARS_MAX;
 use model::records::lookout::*;
+use xml::Node;
 
 use super::published::party::Party;
 use super::published::spellings;
-use super::xml::Node;
 use super::{Fault, prose, un_document};
 
 /// The party of an `INDIVIDUAL` or `ENTITY` element.

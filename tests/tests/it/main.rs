@@ -55,6 +55,7 @@ mod input_limits;
 mod inquiries;
 mod inspector;
 mod install;
+mod interpol;
 mod islands;
 mod jobs;
 mod join;

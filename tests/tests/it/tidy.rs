@@ -57,11 +57,12 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
             "rest",
         ],
     ),
-    ("portal", &["channel", "cli-base", "client", "model", "proto", "rest", "table"]),
+    ("portal", &["arrivals", "channel", "cli-base", "client", "model", "proto", "rest", "table"]),
     (
         "cli",
         &[
             "access",
+            "arrivals",
             "batch",
             "channel",
             "cli-base",
@@ -79,12 +80,12 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
         ],
     ),
     ("cli-base", &["client", "model"]),
-    ("lists", &["cli-base", "client", "generator", "model", "table"]),
+    ("lists", &["cli-base", "client", "generator", "model", "table", "xml"]),
     ("batch", &["cli-base", "client", "lists", "model", "table"]),
     ("verify", &["cli-base", "client", "model"]),
     ("kit", &[]),
-    ("tests", &["channel", "client", "emrtd", "generator", "kit", "model", "proto", "table"]),
-    ("bench", &["channel", "client", "generator", "kit", "model", "proto", "raft", "search"]),
+    ("tests", &["channel", "client", "emrtd", "generator", "kit", "lists", "model", "proto", "table"]),
+    ("bench", &["arrivals", "channel", "client", "generator", "kit", "model", "proto", "raft", "search"]),
     ("chaos", &["client", "emrtd", "generator", "model", "node", "node-core", "proto", "raft", "search"]),
 ];
 

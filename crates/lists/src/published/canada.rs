@@ -10,7 +10,7 @@ use super::list::Parties;
 use super::party::{Party, digest};
 use super::record::{Record, key};
 use crate::source::Source;
-use crate::xml::Trees;
+use crate::trees::trees;
 use crate::{ImportError, prose};
 
 pub const ROOT: &str = "data-set";
@@ -48,7 +48,7 @@ pub fn is_list(head: &[u8]) -> bool {
 
 pub fn open(source: Source) -> Result<Parties, ImportError> {
     let mut joined = Joined::new(&source)?;
-    for (node, row) in Trees::new(source.name, source.input, ROOT, &["record"]).zip(1..) {
+    for (node, row) in trees(source.name, source.input, ROOT, &["record"]).zip(1..) {
         let mut record = Record::default();
         node?.children.iter().for_each(|it| record.push(&key(it.name.split('-').next().unwrap_or("")), &it.text));
         let identity = ["lastname", "givenname", "entity", "entityorship", "dateofbirth", "dateofbirthorshipbuilddate"];

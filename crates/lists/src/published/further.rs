@@ -3,18 +3,20 @@
 
 use std::path::Path;
 
+use super::interpol::{self, Kind};
 use super::list::Parties;
 use super::recognise::{HEADER_BYTES_MAX, head};
 use super::{australia, canada, simple_csv, switzerland};
+use crate::ImportError;
 use crate::source::Source;
-use crate::{ImportError, xml};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Further {
+pub(super) enum Further {
     Australia,
     Canada,
     Switzerland,
     SimpleCsv,
+    Interpol(Kind),
 }
 
 impl Further {
@@ -28,6 +30,8 @@ impl Further {
                 switzerland::ROOT => Some(Self::Switzerland),
                 _ => None,
             }
+        } else if let Some(kind) = Kind::of_file(text) {
+            Some(Self::Interpol(kind))
         } else if simple_csv::LAYOUT.header(start).is_some() {
             Some(Self::SimpleCsv)
         } else {
@@ -42,15 +46,22 @@ impl Further {
             Self::Canada => "ca-sema",
             Self::Switzerland => "ch-seco",
             Self::SimpleCsv => "opensanctions",
+            Self::Interpol(kind) => kind.source(),
         }
     }
 
-    pub fn open(self, source: Source, warnings: &mut Vec<String>) -> Result<Parties, ImportError> {
+    pub fn open(
+        self,
+        source: Source,
+        warnings: &mut Vec<String>,
+        incomplete: &mut Option<String>,
+    ) -> Result<Parties, ImportError> {
         match self {
             Self::Australia => australia::open(source),
             Self::Canada => canada::open(source),
             Self::Switzerland => switzerland::open(source, warnings),
             Self::SimpleCsv => super::tabular::stream(source, &simple_csv::LAYOUT, warnings),
+            Self::Interpol(kind) => interpol::open(kind, source, incomplete),
         }
     }
 }

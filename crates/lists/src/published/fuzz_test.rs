@@ -4,6 +4,7 @@ use std::path::Path;
 
 use model::base::ids::check_code;
 
+use super::interpol;
 use super::test_support::*;
 use crate::Format;
 
@@ -98,5 +99,38 @@ fn ofac_csv() {
             std::fs::write(dir.path().join(name), content).expect("writes");
         }
         check(Format::OfacSdn, &dir.path().join("sdn.csv"));
+    });
+}
+
+/// Crawls a server that gives one answer to every request, and reads the result.
+fn crawled(answer: &[u8]) -> Option<(interpol::Crawl, Outcome)> {
+    let service = interpol::Service::at("https://h/notices/v1/un").expect("a service");
+    let fetch = |url: &str| {
+        assert!(url.starts_with("https://h/notices/v1/"), "{url}");
+        Ok::<_, String>(answer.to_vec())
+    };
+    let crawl = interpol::crawl(&service, fetch).ok()?;
+    let list = with_file(&crawl.file, |path| read(Format::Auto, path)).expect("a crawl's file can be read");
+    Some((crawl, list))
+}
+
+#[test]
+fn interpol_replies() {
+    // The fixture is at once a page of results, a notice and its list of pictures.
+    let seed = fixture("interpol.json");
+    let (crawl, list) = crawled(format!("\u{feff}{}", seed.replace('\n', "\r\n")).as_bytes()).expect("crawls");
+    assert!(crawl.gap.is_none() && crawl.albums[0].pictures.as_ref().is_ok_and(|all| all.len() == 1), "{crawl:?}");
+    assert_facts(
+        &list.entries[0],
+        "primary ILYAS TAVORIN|alias ТАВОРИН|alias ABU TAVOR|alias VORINSKY|born 1971|born 1972-02-03|nationality LBN|\
+         passport K1000007|issuer FRA",
+    );
+    bolero::check!().for_each(|script: &[u8]| {
+        let Some((crawl, list)) = crawled(&mutated(&seed, script)) else { return };
+        list.entries.iter().for_each(|entry| entry.content.validate().expect("a valid lookout"));
+        // A rejected notice without a reference would lose its lookout.
+        assert!(list.rejections.iter().all(|rejection| rejection.reference.is_some()), "{:?}", list.rejections);
+        assert!(crawl.albums.iter().all(|album| list.entries.iter().any(|it| it.reference == album.reference)));
+        with_file(mutated(&crawl.file, script), |path| drop(read(Format::Auto, path)));
     });
 }

@@ -1,11 +1,12 @@
 //! Turns the parties that a parser yields into entries, rejections and warnings.
 
 use model::records::lookout::Lookout;
+use xml::Node;
 
 use super::party::{Party, Pending};
 use crate::reader::Entries;
 use crate::source::Source;
-use crate::xml::{Node, Trees};
+use crate::trees::trees;
 use crate::{Fault, Findings, Format, ImportError, Item};
 
 /// A row number and what the row holds. In XML the row is the number of the entry.
@@ -21,7 +22,7 @@ pub fn from_xml(
     elements: &'static [&'static str],
     party: fn(&Node) -> Result<Party, Fault>,
 ) -> Parties {
-    let trees = Trees::new(source.name, source.input, root, elements);
+    let trees = trees(source.name, source.input, root, elements);
     Box::new(trees.zip(1..).map(move |(node, row)| Ok((row, party(&node?)))))
 }
 

@@ -7,6 +7,7 @@ mod eu;
 mod ftm;
 mod ftm_entity;
 mod further;
+pub mod interpol;
 mod joined;
 mod json_lines;
 mod limits;
@@ -91,7 +92,7 @@ pub(super) fn open(
             let reason = "is not a published list; set --format".into();
             let further =
                 further::Further::of(path).ok_or(ImportError::NotThisFormat { file: file.clone(), reason })?;
-            further.open(source, &mut warnings)?
+            further.open(source, &mut warnings, &mut incomplete)?
         }
     };
     let pending = party::Pending { warnings, ..Default::default() };

@@ -7,6 +7,7 @@ use std::path::Path;
 use model::base::date::BirthDate;
 use model::records::lookout::{CountryRole, DocumentState, NameKind};
 use serde::{Deserialize, Serialize};
+use xml::Node;
 
 use super::joined::too_large;
 use super::list::Parties;
@@ -15,7 +16,7 @@ use super::recognise::peek;
 use super::{dates, ofac_details};
 use crate::source::Source;
 use crate::spill::Spill;
-use crate::xml::{Node, Trees};
+use crate::trees::trees;
 use crate::{ImportError, ofac};
 
 pub const ROOT: &str = "Sanctions";
@@ -47,7 +48,7 @@ const ELEMENTS: [&str; 14] = [
 pub fn is_non_sdn(path: &Path) -> bool {
     let Ok(input) = peek(path, u64::MAX) else { return false };
     let (mut all, mut sdn) = (HashSet::new(), 0);
-    for entry in Trees::new(String::new(), input, ROOT, &["SanctionsEntry"]).map_while(Result::ok).take(100_000) {
+    for entry in trees(String::new(), input, ROOT, &["SanctionsEntry"]).map_while(Result::ok).take(100_000) {
         all.insert(entry.attribute("ProfileID").parse::<u64>().ok());
         sdn += usize::from(entry.attribute("ListID") == SDN_LIST);
     }
@@ -59,7 +60,7 @@ pub fn open(mut first: Source) -> Result<Parties, ImportError> {
     let (second, file) = (first.again()?, first.name);
     let failed = move |source| ImportError::Io { file: second.name.clone(), source };
     let mut tables = Tables::default();
-    for node in Trees::new(file.clone(), first.input, ROOT, &ELEMENTS) {
+    for node in trees(file.clone(), first.input, ROOT, &ELEMENTS) {
         tables.add(&node?).map_err(&failed)?;
         if tables.codes.values().map(HashMap::len).sum::<usize>() > CODES_MAX {
             return Err(too_large(&file, &format!("{CODES_MAX} reference values")));
@@ -68,7 +69,7 @@ pub fn open(mut first: Source) -> Result<Parties, ImportError> {
     if let Some(element) = tables.without_party().map_err(&failed)? {
         return Err(ImportError::CutShort { file, reason: format!("a party is missing for its {element}") });
     }
-    let parties = Trees::new(file, second.input, ROOT, &["DistinctParty"]).zip(1..);
+    let parties = trees(file, second.input, ROOT, &["DistinctParty"]).zip(1..);
     Ok(Box::new(parties.map(move |(node, row)| Ok((row, Ok(tables.party(&node?).map_err(&failed)?))))))
 }
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use model::records::lookout::{CountryRole, NameKind, RegistrationKind};
+use xml::Node;
 
 use super::list::Parties;
 use super::ofac_details::{alias_kind, detail};
@@ -10,7 +11,7 @@ use super::party::Party;
 use super::recognise::peek;
 use super::record::Record;
 use crate::source::Source;
-use crate::xml::{Node, Trees};
+use crate::trees::trees;
 use crate::{ImportError, ofac};
 
 pub const ROOT: &str = "sdnList";
@@ -23,13 +24,13 @@ const NON_SDN_PROGRAMS: [&str; 7] = ["NS-", "CMIC", "FSE-", "561", "CAPTA", "UKR
 pub fn is_non_sdn(path: &Path) -> bool {
     let Ok(input) = peek(path, u64::MAX) else { return false };
     let non_sdn = |program: &Node| NON_SDN_PROGRAMS.iter().any(|prefix| program.text.trim().starts_with(prefix));
-    let lists = Trees::new(String::new(), input, ROOT, &["programList"]).map_while(Result::ok).take(200);
+    let lists = trees(String::new(), input, ROOT, &["programList"]).map_while(Result::ok).take(200);
     lists.map(|list| if list.children.iter().any(non_sdn) { 1 } else { -1 }).sum::<i32>() > 0
 }
 
 pub fn open(source: Source, non_sdn: bool) -> Parties {
     let file = source.name;
-    let mut trees = Trees::new(file.clone(), source.input, ROOT, &["Record_Count", "sdnEntry"]);
+    let mut trees = trees(file.clone(), source.input, ROOT, &["Record_Count", "sdnEntry"]);
     let (mut announced, mut row) = (0, 0);
     let mut next = move || {
         for node in &mut trees {

@@ -12,7 +12,7 @@ use super::further::Further;
 use super::json_lines::JsonLines;
 use super::ofac_files::Files;
 use super::{eu, ofac_advanced, ofac_classic, uk, us_csl};
-use crate::{Format, ImportError, packed, shown, un, xml};
+use crate::{Format, ImportError, packed, shown, un};
 
 /// A table's header must be within this many bytes.
 pub const HEADER_BYTES_MAX: usize = 64 * 1024;

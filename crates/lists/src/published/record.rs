@@ -1,7 +1,8 @@
 //! Named values of a CSV row, an XML element or a JSON object, so that one mapping serves every form of a list.
 
+use xml::Node;
+
 use crate::prose::one_line;
-use crate::xml::Node;
 
 /// Non-empty values by [`key`], each on one line.
 #[derive(Debug, Default)]

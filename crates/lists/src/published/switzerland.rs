@@ -8,13 +8,14 @@ use model::base::date::BirthDate;
 use model::base::time::Clock;
 use model::identity::country::code_of;
 use model::records::lookout::{CountryRole, DocumentKind, NameKind, SubjectKind};
+use xml::Node;
 
 use super::dates;
 use super::list::Parties;
 use super::party::Party;
 use crate::source::Source;
 use crate::spill::Spill;
-use crate::xml::{Node, Trees};
+use crate::trees::trees;
 use crate::{ImportError, prose};
 
 pub const ROOT: &str = "swiss-sanctions-list";
@@ -40,13 +41,13 @@ pub fn open(mut source: Source, warnings: &mut Vec<String>) -> Result<Parties, I
     }
     let today = SystemClock.now().rfc3339();
     let (mut tables, mut delisted) = (Tables::default(), 0_u64);
-    for node in Trees::new(file.clone(), source.input, ROOT, &["sanctions-program", "place", "target"]) {
+    for node in trees(file.clone(), source.input, ROOT, &["sanctions-program", "place", "target"]) {
         let node = node?;
         delisted += u64::from(is_delisted(&node, &today));
         tables.add(&node).map_err(&failed)?;
     }
     warnings.extend((delisted > 0).then(|| format!("{file}: de-listed parties are not imported ({delisted} in all)")));
-    let targets = Trees::new(file, second.input, ROOT, &["target"]).zip(1..);
+    let targets = trees(file, second.input, ROOT, &["target"]).zip(1..);
     Ok(Box::new(targets.filter_map(move |(node, row)| match node {
         Ok(node) if is_delisted(&node, &today) => None,
         Ok(node) => Some(tables.party(&node).map(|party| (row, Ok(party))).map_err(&failed)),

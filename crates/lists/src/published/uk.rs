@@ -1,6 +1,7 @@
 //! The UK Sanctions List (XML and CSV) and the OFSI consolidated list (CSV), which share most field names.
 
 use model::records::lookout::*;
+use xml::Node;
 
 use super::list::{Parties, from_xml};
 use super::party::Party;
@@ -8,7 +9,6 @@ use super::record::{Record, key};
 use super::tabular::Layout;
 use super::{dates, spellings};
 use crate::source::Source;
-use crate::xml::Node;
 use crate::{Format, prose};
 
 pub const ROOT: &str = "Designations";

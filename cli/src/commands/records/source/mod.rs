@@ -1,6 +1,7 @@
 //! `source`: lists the agency's sources, sets their URLs and limits, reviews held imports and undoes imports.
 
 pub(crate) mod official;
+mod photographs;
 mod refresh;
 
 use cli_base::error::CliError;

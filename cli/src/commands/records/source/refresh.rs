@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use channel::download::{DownloadError, Token, USER_AGENT, download_as, uses_tls};
+use channel::paced::Paced;
 use cli_base::error::CliError;
 use client::v1;
+use lists::interpol::{self, Crawl, Gap, REPLY_BYTES_MAX, Service};
 use lists::{Format, ReadOptions};
 use model::access::function::Function;
 use model::base::error::RefusalCode;
@@ -17,6 +19,7 @@ use model::records::source::{TEXT_BYTES_MAX, Validator};
 use model::records::travel_document::feed_of;
 use serde::Serialize;
 
+use super::photographs::{Gallery, Photographs};
 use crate::commands::records::document;
 use crate::commands::records::import::{self, Guards, Summary};
 use crate::context::Globals;
@@ -25,6 +28,8 @@ const TOKEN_BYTES_MAX: u64 = 16 << 10;
 const USER_AGENT_BYTES_MAX: usize = 256;
 /// How long an import is left alone once a slow one has been superseded.
 const SLOW_IMPORT_SECONDS: u64 = 24 * 60 * 60;
+/// Under `serve`, the least time between two crawls of a source, which take thousands of requests each.
+const CRAWL_SECONDS: u64 = 12 * 60 * 60;
 const SYSTEM_AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
 /// Flags of `source refresh`.
@@ -78,12 +83,15 @@ struct Refreshed {
     result: &'static str,
     error: Option<String>,
     import: Option<Summary>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    photographs: Option<Photographs>,
 }
 
 impl Refreshed {
     fn to_text(&self) -> String {
         let failure = self.error.iter().map(|error| format!("{}: failed: {error}", self.source));
-        let lines: Vec<String> = self.import.iter().map(Summary::to_text).chain(failure).collect();
+        let photographs = self.photographs.iter().map(|it| format!("{}: {}", self.source, it.to_text()));
+        let lines: Vec<String> = self.import.iter().map(Summary::to_text).chain(photographs).chain(failure).collect();
         if lines.is_empty() { format!("{}: not modified", self.source) } else { lines.join("\n") }
     }
 }
@@ -94,13 +102,15 @@ enum Failure {
     Download(#[from] DownloadError),
     #[error(transparent)]
     Import(#[from] CliError),
+    #[error("the crawl is incomplete, so nothing was removed: {0}")]
+    Crawl(#[from] Gap),
 }
 
 impl Failure {
     /// The text to record in the cluster. It is stored unencrypted, so it must not quote the file.
     fn recorded_text(&self) -> String {
         match self {
-            Self::Download(error) => error.to_string().chars().take(TEXT_BYTES_MAX / 4).collect(),
+            Self::Download(_) | Self::Crawl(_) => self.to_string().chars().take(TEXT_BYTES_MAX / 4).collect(),
             Self::Import(CliError::Client(error)) => format!("the import failed: {}", error.code),
             Self::Import(_) => {
                 "the file was not imported completely; run `portcullis source refresh` for details".into()
@@ -120,7 +130,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let tokens: Vec<Token> = args.tokens.iter().map(|flag| token(flag)).collect::<Result<_, _>>()?;
     let client = globals.client_for(Function::ListImport)?;
     let all = client.sources().await?;
-    let sources: Vec<v1::SourceInfo> = match args.sources.is_empty() {
+    let mut sources: Vec<v1::SourceInfo> = match args.sources.is_empty() {
         true => all.into_iter().filter(|source| !source.urls.is_empty()).collect(),
         false => args.sources.iter().map(|name| super::find(&all, name)).collect::<Result<_, _>>()?,
     };
@@ -131,6 +141,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if sources.is_empty() || sources.iter().any(|source| source.urls.is_empty()) {
         return Err(CliError::Usage("a source needs a URL first: `portcullis source set NAME --url URL`".into()));
     }
+    // Crawls are slow, and must not delay the other sources.
+    sources.sort_by_key(|info| notices(info).is_some());
     let mut failed = Vec::new();
     // Under `serve`, other nodes refresh the same sources.
     let every = std::env::var(crate::discovery::REFRESH_SECONDS).ok().and_then(|text| text.parse::<u64>().ok());
@@ -139,11 +151,18 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         if let Some(seconds) = every {
             // Read it again, since the earlier sources may have taken long.
             info = client.sources().await?.into_iter().find(|it| it.source == info.source).unwrap_or(info);
-            if info.urls.is_empty() || is_attended(&info, seconds, client.cluster_time()) {
+            let now = client.cluster_time();
+            if info.urls.is_empty() || is_attended(&info, seconds, now) || was_just_crawled(&info, now) {
                 continue;
             }
         }
-        let mut line = Refreshed { source: info.source.clone(), result: "not-modified", error: None, import: None };
+        let mut line = Refreshed {
+            source: info.source.clone(),
+            result: "not-modified",
+            error: None,
+            import: None,
+            photographs: None,
+        };
         let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
         let started = Instant::now();
         match refresh(globals, &args, &tokens, &info, &mut line).await {
@@ -198,6 +217,19 @@ fn is_attended(info: &v1::SourceInfo, every_seconds: u64, now: UnixMillis) -> bo
         || begun.is_some_and(|at| now.0.abs_diff(at.0) / 1_000 < allowed_seconds)
 }
 
+/// The service that a source is crawled from, if it is not a file.
+fn notices(info: &v1::SourceInfo) -> Option<Service> {
+    let [url] = &info.urls[..] else { return None };
+    Service::at(url)
+}
+
+/// Whether a recent crawl led to an import, complete or not.
+fn was_just_crawled(info: &v1::SourceInfo, now: UnixMillis) -> bool {
+    let runs = info.last.iter().chain(&info.pending);
+    let mut times = runs.filter_map(|run| UnixMillis::read("at", &run.at).ok());
+    notices(info).is_some() && times.any(|at| now.0.abs_diff(at.0) / 1_000 < CRAWL_SECONDS)
+}
+
 fn token(flag: &str) -> Result<Token, CliError> {
     let (host, file) = flag.split_once('=').ok_or_else(|| CliError::flag("--token", "expected HOST=FILE"))?;
     let secret = std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(TOKEN_BYTES_MAX)));
@@ -215,6 +247,11 @@ async fn refresh(
 ) -> Result<Vec<v1::SourceValidator>, Failure> {
     check_urls(&info.urls)?;
     let dir = tempfile::tempdir().map_err(|error| CliError::io("temporary folder", error))?;
+    if let Some(service) = notices(info) {
+        let user_agent = args.user_agent.as_deref().unwrap_or(USER_AGENT);
+        let server = Paced::new(user_agent, &info.urls[0], &args.authorities, tokens)?;
+        return refresh_notices(globals, args, info, (service, server), dir.path(), line).await;
+    }
     let Some(validators) = tokio::task::block_in_place(|| download_all(args, tokens, info, dir.path()))? else {
         return Ok(info.validators.clone());
     };
@@ -253,6 +290,46 @@ async fn refresh(
             Err(CliError::Failed("rows were rejected, so nothing was removed".into()).into())
         }
         None => Ok(validators),
+    }
+}
+
+/// Crawls and imports INTERPOL's notices, and updates their photographs. The validator has the photographs' digests.
+async fn refresh_notices(
+    globals: &Globals,
+    args: &Args,
+    info: &v1::SourceInfo,
+    (service, mut server): (Service, Paced),
+    dir: &Path,
+    line: &mut Refreshed,
+) -> Result<Vec<v1::SourceValidator>, Failure> {
+    let Crawl { file, mut albums, gap } =
+        tokio::task::block_in_place(|| interpol::crawl(&service, |url| server.get(url, REPLY_BYTES_MAX)))?;
+    if let Some(gap) = gap.clone().filter(|_| albums.is_empty()) {
+        return Err(gap.into());
+    }
+    let path = dir.join("notices");
+    std::fs::write(&path, file).map_err(|error| CliError::path(&path, error))?;
+    let mut guards = args.guards;
+    guards.checks.assume_complete = false;
+    // A rejected notice has a known reference, so its lookout stays, and it need not hold up the removal of others.
+    let (source, remove_missing, options) = (Some(info.source.clone()), gap.is_none(), ReadOptions::default());
+    let import = import::Args { format: Format::Auto, source, remove_missing, path, guards, options };
+    let report = import::import(globals, import).await?;
+    let rejections = &report.summary.rejections;
+    albums.retain(|album| rejections.iter().all(|it| it.reference.as_ref() != Some(&album.reference)));
+    (line.result, line.import) = ("imported", Some(report.summary));
+
+    let mut validator = info.validators.first().filter(|_| !args.force).cloned().unwrap_or_default();
+    if !guards.dry_run {
+        let client = globals.client_for(Function::ListImport)?;
+        let mut gallery = Gallery { client, server, source: &info.source, counts: Photographs::default() };
+        validator.etag = gallery.update(&albums, &validator.etag).await;
+        line.photographs = Some(gallery.counts);
+    }
+    match (gap, report.failure) {
+        (Some(gap), _) => Err(gap.into()),
+        (None, Some(failure)) => Err(failure.into()),
+        (None, None) => Ok(vec![validator]),
     }
 }
 
@@ -336,6 +413,18 @@ mod tests {
             let last = Some(v1::ImportRun { result: "incomplete".into(), at, ..Default::default() });
             let info = v1::SourceInfo { refresh_error: error.into(), last, ..Default::default() };
             assert_eq!(super::is_attended(&info, 60, now), is_skipped, "{info:?}");
+        }
+    }
+
+    #[test]
+    fn notices_are_crawled_at_most_twice_a_day() {
+        let now = UnixMillis(1_800_000_000_000);
+        for (path, seconds_ago, is_skipped) in
+            [("notices/v1/red", 43_199, true), ("notices/v1/red", 43_200, false), ("list.csv", 60, false)]
+        {
+            let last = Some(v1::ImportRun { at: now.before(seconds_ago * 1_000).rfc3339(), ..Default::default() });
+            let info = v1::SourceInfo { urls: vec![format!("https://h/{path}")], last, ..Default::default() };
+            assert_eq!(super::was_just_crawled(&info, now), is_skipped, "{info:?}");
         }
     }
 

@@ -11,7 +11,7 @@ pub struct OfficialList {
     pub url: &'static str,
 }
 
-pub const OFFICIAL_LISTS: [OfficialList; 9] = [
+pub const OFFICIAL_LISTS: [OfficialList; 12] = [
     OfficialList {
         source: "ofac-sdn",
         title: "US OFAC Specially Designated Nationals",
@@ -57,6 +57,21 @@ pub const OFFICIAL_LISTS: [OfficialList; 9] = [
         source: "au-dfat",
         title: "Australian Consolidated List",
         url: "https://www.dfat.gov.au/sites/default/files/Australian_Sanctions_Consolidated_List.xlsx",
+    },
+    OfficialList {
+        source: "interpol-red",
+        title: "INTERPOL public Red Notices (wanted persons)",
+        url: "https://ws-public.interpol.int/notices/v1/red",
+    },
+    OfficialList {
+        source: "interpol-yellow",
+        title: "INTERPOL public Yellow Notices (missing persons)",
+        url: "https://ws-public.interpol.int/notices/v1/yellow",
+    },
+    OfficialList {
+        source: "interpol-un",
+        title: "INTERPOL-UN Security Council Special Notices",
+        url: "https://ws-public.interpol.int/notices/v1/un",
     },
 ];
 

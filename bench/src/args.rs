@@ -50,7 +50,7 @@ pub enum Phase {
     EntryRules,
     /// The background self-test on the list: its speed and cost, and inspections beside it.
     SelfTest,
-    /// PAXLST messages of 400 travellers and of one, against the list.
+    /// PAXLST messages of 400 travellers and of one, and eNOAD notices of 6,000, against the list.
     Manifest,
     /// A purge of --expired crossings among --kept others, beside inspections.
     Purge,

@@ -16,7 +16,7 @@ test("a lookout that is added in flight follows a family to sign-off", async ({ 
   await test.step("both may board", async () => {
     const message = paxlst("QZ733", [["DRAKENBERG:ANSELM", "19710309", "FQ7330001"], ["DRAKENBERG:LIV", "20090822", "HT5918264"]]);
     await page.goto("/flights/submit");
-    await page.getByLabel("PAXLST or PNRGOV file").setInputFiles({ name: "flight.edi", mimeType: "text/plain", buffer: Buffer.from(message) });
+    await page.getByLabel("Message file").setInputFiles({ name: "flight.edi", mimeType: "text/plain", buffer: Buffer.from(message) });
     await page.getByRole("button", { name: "Submit and screen" }).click();
     await expect(main.locator("tbody .tag")).toHaveText(["Board", "Board"]);
   });

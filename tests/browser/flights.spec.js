@@ -1,6 +1,6 @@
 // A flight from the carrier's message to the lane.
 
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "./harness.js";
 import { inspect, lookout } from "./lane.js";
@@ -17,7 +17,7 @@ test("a flight is vetted, a hit is decided, and the lane knows who was announced
   }).toPass({ timeout: 60_000 });
   async function submit(text) {
     await page.goto("/flights/submit");
-    await page.getByLabel("PAXLST or PNRGOV file").setInputFiles({ name: "flight.edi", mimeType: "text/plain", buffer: Buffer.from(text) });
+    await page.getByLabel("Message file").setInputFiles({ name: "flight.edi", mimeType: "text/plain", buffer: Buffer.from(text) });
     await press("Submit and screen");
   }
   await lookout(cluster, { name: "Torvald Quennerstedt", dob: "1968-05-17" });
@@ -114,7 +114,7 @@ test("an IMO crew list is submitted as a manifest @full", async ({ page, cluster
     "1;Tjernstrom;Halvard;NOR;21.09.1966 Bergen;HV5510001", "2;Okkenhaug;Ragnfrid;NOR;30.01.1990 Molde;HV5510002", "3;;;;;",
   ];
   const file = { name: "crew.csv", mimeType: "text/csv", buffer: Buffer.from(rows.join("\n")) };
-  await page.getByLabel("PAXLST or PNRGOV file").setInputFiles(file);
+  await page.getByLabel("Message file").setInputFiles(file);
   await page.getByRole("button", { name: "Submit and screen" }).click();
   await expect(page.locator("main")).toContainText("That file is a spreadsheet.");
   await page.getByLabel("Crew or passenger list").setInputFiles(file);
@@ -124,4 +124,19 @@ test("an IMO crew list is submitted as a manifest @full", async ({ page, cluster
   await expect(page.locator("main tbody .tag")).toHaveText([/^(?!Board)/, "Board"]);
   await expect(page.locator("main")).toContainText("unused lines of a form: 1");
   await check("flights-table");
+});
+
+test("a vessel's notice is recognised by its content @full", async ({ page, signIn }) => {
+  await signIn("supervisor");
+  const notice = readFileSync(new URL("../../crates/arrivals/tests/samples/enoad.xml", import.meta.url), "utf8");
+  async function submit(text) {
+    await page.goto("/flights/submit");
+    await page.getByLabel("Message file").setInputFiles({ name: "notice.txt", mimeType: "text/plain", buffer: Buffer.from(text) });
+    await page.getByRole("button", { name: "Submit and screen" }).click();
+  }
+  await submit(notice.replace("</NOTICE>", ""));
+  await expect(page.locator("main")).toContainText("cut short");
+  await submit(notice);
+  await expect(page.locator("main")).toContainText("QUIET HERON");
+  await expect(page.locator("main tbody tr")).toHaveCount(3);
 });

@@ -87,6 +87,7 @@ impl Client {
             Some(id) if path == rpc::federation::RECORD_VERIFICATION.path || path == rpc::faces::COMPARE.path => {
                 self.write(id).after_waiting(VERIFICATION_WAIT_MS)
             }
+            Some(id) if path == rpc::manifests::SUBMIT.path => self.manifest_plan(id, message.len()),
             Some(id) => Plan { signature, ..self.write(id) },
             None if is_entity && v1::ScreenEntityRequest::decode(&*message).is_ok_and(|it| is_long(&it)) => {
                 self.long_query_plan()

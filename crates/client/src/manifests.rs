@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use model::base::ids::RequestId;
 use proto::{rpc, v1};
 
 use crate::call::Plan;
@@ -62,10 +63,16 @@ impl Client {
         mut message: v1::SubmitManifestRequest,
     ) -> Result<v1::SubmitManifestResponse, ClientError> {
         let id = ensure_request_id(self, &mut message.request_id)?;
+        let plan = self.manifest_plan(id, prost::Message::encoded_len(&message));
+        self.unary(plan, message, rpc::manifests::SUBMIT).await
+    }
+
+    /// The plan for submitting a manifest of this size.
+    pub(crate) fn manifest_plan(&self, id: RequestId, bytes: usize) -> Plan {
         let mut plan = self.write(id);
-        if prost::Message::encoded_len(&message) > INTERACTIVE_BYTES_MAX {
+        if bytes > INTERACTIVE_BYTES_MAX {
             (plan.attempt, plan.deadline) = (plan.attempt.max(LONG), plan.deadline.max(LONG * 2));
         }
-        self.unary(plan, message, rpc::manifests::SUBMIT).await
+        plan
     }
 }

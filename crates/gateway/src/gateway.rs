@@ -21,6 +21,7 @@ use crate::{inbound, lease, monitor, secrets, server};
 pub(crate) const DRAIN: Duration = Duration::from_secs(10);
 const SCAN_EVERY: Duration = Duration::from_secs(1);
 const INBOUND_BYTES_MAX: usize = 4 * inbound::MESSAGE_BYTES_MAX;
+const _: () = assert!(arrivals::BYTES_MAX <= INBOUND_BYTES_MAX, "the largest notice would wait for ever");
 
 /// What a gateway is started with.
 pub struct Settings {

@@ -5,7 +5,7 @@ use model::access::interface::Direction;
 
 use crate::fault::Fault;
 use crate::inbound::Intake;
-use crate::link::{Link, one_line};
+use crate::link::{Link, id_of, one_line};
 use crate::outbound::Outlet;
 use crate::outbound::feed::Delivery;
 use crate::state::Job;
@@ -33,10 +33,14 @@ async fn attempt(link: &Link, outlet: &mut Outlet<'_>, letter: v1::DeadLetter) -
     if letter.direction == Direction::Outbound.code() {
         return Delivery::new(link, &letter.items).resume(outlet).await.map(|()| None);
     }
+    let _order = link.boarding_order.lock().await;
     let intake = Intake::new(link, &link.client);
     let receipt = match letter.items.is_empty() {
         true => intake.message(letter.payload.into()).await?,
         false => intake.items(letter.items, Vec::new()).await?,
     };
+    if let Some(answer) = receipt.answer {
+        outlet.send(&id_of(answer.as_bytes()), answer.as_bytes(), 1).await?;
+    }
     Ok(receipt.not_kept)
 }

@@ -58,6 +58,14 @@ impl Wire {
         }
     }
 
+    /// The size limit of an inbound message.
+    pub fn bytes_max(self) -> usize {
+        match self {
+            Self::Enoad | Self::Eapis => arrivals::BYTES_MAX,
+            Self::Items(_) | Self::NistItl => crate::format::BYTES_MAX,
+        }
+    }
+
     /// The most items to put in one message.
     pub fn items_max(self) -> usize {
         match self {

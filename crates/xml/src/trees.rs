@@ -61,6 +61,7 @@ pub struct Trees<R> {
     reader: Reader<LimitedReader<R>>,
     root: &'static str,
     wanted: &'static [&'static str],
+    containers: &'static [&'static str],
     buffer: Vec<u8>,
     seen_root: bool,
     depth: usize,
@@ -103,7 +104,17 @@ impl<R: BufRead> Trees<R> {
     pub fn new(input: R, root: &'static str, wanted: &'static [&'static str], bytes_max: usize) -> Self {
         let mut reader = Reader::from_reader(LimitedReader { inner: input, limit: bytes_max, left: bytes_max });
         reader.config_mut().expand_empty_elements = true;
-        Self { reader, root, wanted, buffer: Vec::new(), seen_root: false, depth: 0 }
+        Self { reader, root, wanted, containers: &[], buffer: Vec::new(), seen_root: false, depth: 0 }
+    }
+
+    /// Skips no element: enters the `containers`, whose names may be in any case, and reads every other one as a tree.
+    pub fn within(input: R, containers: &'static [&'static str], bytes_max: usize) -> Self {
+        Self { containers, ..Self::new(input, ANY, &[ANY], bytes_max) }
+    }
+
+    /// The number of elements around the tree that was read last.
+    pub fn depth(&self) -> usize {
+        self.depth
     }
 
     /// The next wanted element.
@@ -132,7 +143,11 @@ impl<R: BufRead> Trees<R> {
                     if self.depth > DEPTH_MAX {
                         return bad(format!("elements nest deeper than {DEPTH_MAX}"));
                     }
-                    if !stack.is_empty() || self.wanted.iter().any(|it| [name, ANY].contains(it)) {
+                    let is_wanted = || {
+                        self.wanted.iter().any(|it| [name, ANY].contains(it))
+                            && !self.containers.iter().any(|it| it.eq_ignore_ascii_case(name))
+                    };
+                    if !stack.is_empty() || is_wanted() {
                         stack.push(Node::new(&tag).map_err(|e| (position, e.to_string()))?);
                     }
                 }
@@ -176,6 +191,7 @@ impl<R: BufRead> Trees<R> {
                     return bad("the DOCTYPE declares entities; none is expanded, remove the declaration".into());
                 }
                 Event::Eof if self.depth > 0 => return bad("the file ends inside an element, it is cut short".into()),
+                Event::Eof if !self.seen_root && self.root == ANY => return bad("holds no XML element".into()),
                 Event::Eof if !self.seen_root => return bad(format!("holds no element {}", self.root)),
                 Event::Eof => return Ok(None),
                 Event::Empty(_) | Event::DocType(_) | Event::Comment(_) | Event::Decl(_) | Event::PI(_) => {}

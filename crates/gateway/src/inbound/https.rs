@@ -15,7 +15,7 @@ use proto::transport::BoxFuture;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
-use super::{Intake, MESSAGE_BYTES_MAX, Receipt, TOO_LARGE, report_kept};
+use super::{Intake, MESSAGE_BYTES_MAX, Receipt, report_kept, too_large};
 use crate::fault::Fault;
 use crate::gateway::Gateway;
 use crate::link::Link;
@@ -69,11 +69,13 @@ fn authenticate(gateway: &Gateway, request: &Request<Incoming>) -> Result<Arc<Li
 async fn answer(gateway: &Gateway, request: Request<Incoming>, from: IpAddr) -> Result<Response, Refusal> {
     let link = authenticate(gateway, &request)?;
     let length = request.body().size_hint().exact().unwrap_or(u64::MAX);
-    let charge = length.clamp(CHARGE_MIN, MESSAGE_BYTES_MAX as u64) as u32;
-    let memory = async { (link.state.memory.acquire_many(charge).await, gateway.memory.acquire_many(charge).await) };
+    let charge = length.clamp(CHARGE_MIN, link.format.bytes_max() as u64) as u32;
+    // A notice may be larger than its interface's budget, and then takes all of it.
+    let share = charge.min(MESSAGE_BYTES_MAX as u32);
+    let memory = async { (link.state.memory.acquire_many(share).await, gateway.memory.acquire_many(charge).await) };
     let _memory =
         timeout(QUEUE_TIMEOUT, memory).await.map_err(|_| (StatusCode::TOO_MANY_REQUESTS, "too many requests"))?;
-    let body = read(request.into_body()).await?;
+    let body = read(request.into_body(), link.format.bytes_max()).await?;
     let is_too_large = body.is_none();
     let receipt = submit(&link, body, from).await.map_err(|fault| {
         tracing::warn!(interface = link.state.name, %fault, "a partner's request failed");
@@ -85,15 +87,15 @@ async fn answer(gateway: &Gateway, request: Request<Incoming>, from: IpAddr) -> 
         true => StatusCode::UNPROCESSABLE_ENTITY,
         false => StatusCode::OK,
     };
-    Ok(match receipt.cusres {
-        Some(cusres) => (status, [(CONTENT_TYPE, link.format.content_type())], cusres).into_response(),
+    Ok(match receipt.answer {
+        Some(answer) => (status, [(CONTENT_TYPE, link.format.content_type())], answer).into_response(),
         None => as_json(status, &json!(receipt)),
     })
 }
 
 /// None if it is too large.
-async fn read(body: Incoming) -> Result<Option<Bytes>, Refusal> {
-    match timeout(BODY_TIMEOUT, Limited::new(body, MESSAGE_BYTES_MAX).collect()).await {
+async fn read(body: Incoming, bytes_max: usize) -> Result<Option<Bytes>, Refusal> {
+    match timeout(BODY_TIMEOUT, Limited::new(body, bytes_max).collect()).await {
         Ok(Ok(body)) => Ok(Some(body.to_bytes())),
         Ok(Err(error)) if error.is::<LengthLimitError>() => Ok(None),
         Ok(Err(_)) => Err((StatusCode::BAD_REQUEST, "the body is incomplete")),
@@ -106,7 +108,7 @@ async fn submit(link: &Link, body: Option<Bytes>, from: IpAddr) -> Result<Receip
     let client = client.map_err(|error| Fault::Internal(error.to_string()))?;
     let receipt = match body {
         Some(body) => Intake::new(link, &client).message(body).await?,
-        None => Receipt { not_kept: Some(TOO_LARGE.into()), ..Receipt::default() },
+        None => Receipt { not_kept: Some(too_large(link)), ..Receipt::default() },
     };
     if let Some(reason) = &receipt.not_kept {
         report_kept(link, "only by the sender, who was told", reason).await?;

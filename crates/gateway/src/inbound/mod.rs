@@ -3,8 +3,10 @@
 
 pub mod files;
 pub mod https;
+mod notices;
 pub mod queue;
 
+use arrivals::Kind;
 use bytes::Bytes;
 use client::{Client, ClientError, ErrorKind, v1};
 use model::access::interface::{BODY_BYTES_MAX, Direction, ITEMS_MAX};
@@ -18,7 +20,6 @@ use crate::outbound::Outlet;
 use crate::wire::Wire;
 
 pub const MESSAGE_BYTES_MAX: usize = crate::format::BYTES_MAX;
-const TOO_LARGE: &str = "the message is larger than 8 MiB";
 const BATCH_BYTES_MAX: usize = 1 << 20;
 const EDIFACT_BYTES_MAX: usize = model::base::limits::MESSAGE_BYTES_MAX - 1_024;
 const REASONS_MAX: usize = 100;
@@ -37,8 +38,9 @@ pub struct Receipt {
     pub not_kept: Option<String>,
     #[serde(skip)]
     is_unreadable: bool,
+    /// What a carrier is sent, in its own format.
     #[serde(skip)]
-    cusres: Option<String>,
+    pub answer: Option<String>,
 }
 
 impl Receipt {
@@ -65,7 +67,8 @@ impl<'a> Intake<'a> {
     pub async fn message(mut self, body: Bytes) -> Result<Receipt, Fault> {
         if self.link.is_carrier() {
             return match self.link.format {
-                Wire::Enoad | Wire::Eapis => Err(Fault::Setup("enoad and eapis are not filled in yet")),
+                Wire::Enoad => self.notice(Kind::Enoad, body).await,
+                Wire::Eapis => self.notice(Kind::Eapis, body).await,
                 Wire::Items(_) | Wire::NistItl => self.manifest(body).await,
             };
         }
@@ -110,7 +113,7 @@ impl<'a> Intake<'a> {
             accepted,
             duplicates: answer.receipts.len() - accepted,
             is_unreadable: answer.receipts.is_empty() && !answer.quarantined.is_empty(),
-            cusres: is_answered.then_some(answer.cusres),
+            answer: is_answered.then_some(answer.cusres),
             ..self.receipt
         })
     }
@@ -192,13 +195,18 @@ impl<'a> Intake<'a> {
     }
 }
 
+/// Why a message is refused unread.
+fn too_large(link: &Link) -> String {
+    format!("the message is larger than {} MiB", link.format.bytes_max() >> 20)
+}
+
 /// Processes a message from a folder or queue, and answers a carrier. Returns a reason if the cluster could not store
 /// all of it, in which case the transport must keep the message.
 async fn process(link: &Link, outlet: &mut Outlet<'_>, body: Bytes) -> Result<Option<String>, Fault> {
     let _order = link.boarding_order.lock().await;
     let receipt = Intake::new(link, &link.client).message(body).await?;
-    if let Some(cusres) = receipt.cusres {
-        outlet.send(&id_of(cusres.as_bytes()), cusres.as_bytes(), 1).await?;
+    if let Some(answer) = receipt.answer {
+        outlet.send(&id_of(answer.as_bytes()), answer.as_bytes(), 1).await?;
     }
     Ok(receipt.not_kept)
 }

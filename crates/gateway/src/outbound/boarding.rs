@@ -3,12 +3,14 @@
 
 use std::sync::Arc;
 
+use arrivals::Acknowledgement;
 use client::v1;
 
 use super::{Outlet, POLL_EVERY};
 use crate::fault::Fault;
 use crate::link::{Link, id_of};
 use crate::state::Job;
+use crate::wire::Wire;
 
 const PAGE_SIZE: u32 = 200;
 
@@ -49,13 +51,17 @@ async fn push(link: &Link, outlet: &mut Outlet<'_>) -> Result<(bool, Vec<String>
         .await?;
     let (mut ids, mut outcome) = (Vec::new(), Ok((page.more, page.missing_groups)));
     for update in page.updates {
+        let body = match link.format {
+            Wire::Enoad | Wire::Eapis => Acknowledgement::of_update(&update).to_xml(),
+            Wire::Items(_) | Wire::NistItl => update.cusres,
+        };
         // A carrier that only sent a booking never received a boarding result, so there is no correction to send.
-        if update.cusres.is_empty() {
+        if body.is_empty() {
             ids.push(update.id);
             continue;
         }
         link.state.current().behind_since.get_or_insert(link.gateway.now());
-        match outlet.send(&id_of(update.id.as_bytes()), update.cusres.as_bytes(), 1).await {
+        match outlet.send(&id_of(update.id.as_bytes()), body.as_bytes(), 1).await {
             Ok(()) => ids.push(update.id),
             Err(fault) if fault.is_rejection() => outcome = Err(fault),
             Err(fault) => {

@@ -71,11 +71,7 @@ impl Routes {
 
     /// A POST with files, or one that needs as much memory. Few run at a time.
     pub fn upload(self, path: &str, needs: Needs, handler: impl Handler) -> Self {
-        self.add(
-            MethodFilter::POST,
-            path,
-            Route { needs: Some(needs), bytes_max: UPLOAD_BYTES_MAX, handler: Arc::new(handler) },
-        )
+        self.post_up_to(UPLOAD_BYTES_MAX, path, needs, handler)
     }
 
     /// A page that needs no session.
@@ -135,7 +131,7 @@ async fn handle(cx: &Cx, route: &Route, body: Body) -> Reply {
         return Err(refuse(StatusCode::MISDIRECTED_REQUEST, "A playground answers only on a loopback address."));
     }
     let bytes_max = if cx.session().is_ok() { route.bytes_max } else { ANONYMOUS_BYTES_MAX };
-    let permit = (bytes_max == UPLOAD_BYTES_MAX).then(|| cx.portal.uploads.try_acquire()).transpose();
+    let permit = (bytes_max >= UPLOAD_BYTES_MAX).then(|| cx.portal.uploads.try_acquire()).transpose();
     let _permit = permit
         .map_err(|_| refuse(StatusCode::TOO_MANY_REQUESTS, "Other files are being processed. Try again shortly."))?;
     if cx.head.method == Method::POST {

@@ -3,6 +3,7 @@
 mod amqp;
 mod folders;
 mod https;
+mod notices;
 mod outage;
 mod takeover;
 

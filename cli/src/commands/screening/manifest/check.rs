@@ -18,12 +18,13 @@ use crate::view::manifest::{IDENTITY, identity};
 const HELP: &str = r#"Nobody is screened. A traveller who is unchecked or has missing data would not be cleared to board.
 The exit code is 1 if all or part of the file cannot be read; faulty travellers and warnings do not change it.
 JSON: {"type","travellers":[{"surname","given_names","birth_date","documents":[],"unchecked","problems":[],"missing":[],
-...}],"warnings":[],"unreadable":[],"messages":[]}. The type is TABLE or that of the first message: PAXLST or PNRGOV."#;
+...}],"warnings":[],"unreadable":[],"messages":[]}. The type is TABLE, eNOAD, eAPIS, Cancellation,
+or that of the first EDIFACT message: PAXLST or PNRGOV."#;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// PAXLST, PNRGOV, or a table in CSV or xlsx; `-` for the standard input.
+    /// PAXLST, PNRGOV, eNOAD, eAPIS, or a table in CSV or xlsx; `-` for the standard input.
     file: PathBuf,
     #[command(flatten)]
     table: TableOptions,
@@ -38,6 +39,9 @@ pub(super) struct Report {
     warnings: Vec<String>,
     unreadable: Vec<String>,
     messages: Vec<Value>,
+    /// What a traveller's position counts.
+    #[serde(skip)]
+    unit: &'static str,
     #[serde(skip)]
     headings: Vec<String>,
     #[serde(skip)]
@@ -53,6 +57,9 @@ pub fn run(globals: &Globals, args: &Args) -> Result<(), CliError> {
 
 impl Report {
     pub(super) fn read(name: &str, bytes: &[u8], options: &TableOptions) -> Result<Self, CliError> {
+        if let Some(notice) = super::read_notice(name, bytes)? {
+            return Self::of_notice(notice);
+        }
         match edifact::read(bytes) {
             Ok(transmission) => Self::of_messages(transmission),
             Err(error @ ReadError::NoMessage) => match list::read(bytes, options) {
@@ -65,16 +72,34 @@ impl Report {
 
     fn of_list(list: List) -> Result<Self, CliError> {
         note(&list.columns);
-        let mut report = Self { kind: "TABLE", warnings: list.warnings, ..Self::default() };
+        let mut report = Self { kind: "TABLE", unit: "row", warnings: list.warnings, ..Self::default() };
         for (row, traveller) in &list.travellers {
-            report.add(traveller, "row", *row, true)?;
+            report.add(traveller, *row, true)?;
         }
+        Ok(report)
+    }
+
+    fn of_notice(notice: arrivals::Notice) -> Result<Self, CliError> {
+        let (kind, warnings) = (notice.kind.name(), notice.warnings.clone());
+        let mut report = Self { kind, unit: "person", warnings, ..Self::default() };
+        let mut manifest = notice.into_manifest();
+        let travellers = std::mem::take(&mut manifest.travellers);
+        for (traveller, position) in travellers.iter().zip(1..) {
+            report.add(traveller, position, manifest.action == "list")?;
+        }
+        if let Some(v1::Journey { number, origin, destination, departure, .. }) = &manifest.journey {
+            let action = &manifest.action;
+            report.headings.push(format!("{kind} ({action}): {number} from {origin} to {destination}, {departure}"));
+        }
+        let mut message = crate::messages::to_json(&manifest)?;
+        message["travellers"] = json!(travellers.len());
+        report.messages.push(message);
         Ok(report)
     }
 
     fn of_messages(Transmission { manifests, unreadable }: Transmission) -> Result<Self, CliError> {
         let kind = manifests.first().map_or("", |manifest| manifest.message_type.as_str());
-        let mut report = Self { kind, unreadable: texts(&unreadable), ..Self::default() };
+        let mut report = Self { kind, unit: "segment", unreadable: texts(&unreadable), ..Self::default() };
         for mut manifest in manifests {
             let travellers = std::mem::take(&mut manifest.travellers);
             let mut message = json!(manifest);
@@ -84,7 +109,7 @@ impl Report {
             report.warnings.extend(texts(&manifest.warnings));
             for traveller in travellers {
                 let position = u64::from(traveller.segment);
-                report.add(&as_sent(traveller), "segment", position, !manifest.action.allows_bare_references())?;
+                report.add(&as_sent(traveller), position, !manifest.action.allows_bare_references())?;
             }
         }
         let unlisted: Vec<String> =
@@ -93,13 +118,8 @@ impl Report {
         Ok(report)
     }
 
-    fn add(
-        &mut self,
-        traveller: &v1::ManifestTraveller,
-        unit: &str,
-        position: u64,
-        needs_data: bool,
-    ) -> Result<(), CliError> {
+    fn add(&mut self, traveller: &v1::ManifestTraveller, position: u64, needs_data: bool) -> Result<(), CliError> {
+        let unit = self.unit;
         let required = [
             ("surname", traveller.surname.is_empty()),
             ("birth_date", traveller.birth_date.is_empty()),
@@ -130,7 +150,7 @@ impl Report {
     }
 
     fn to_text(&self) -> String {
-        let header = [&[if self.messages.is_empty() { "row" } else { "segment" }][..], &IDENTITY, &["data"]].concat();
+        let header = [&[self.unit][..], &IDENTITY, &["data"]].concat();
         let mut lines = self.headings.clone();
         lines.push(columns(&header, self.rows.clone()));
         lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));

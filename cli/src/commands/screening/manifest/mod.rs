@@ -21,6 +21,7 @@ Only the result `board` permits boarding. Except for `check`, the JSON output is
 Examples:
   portcullis manifest check flight.edi
   portcullis manifest submit flight.edi --cusres answer.edi
+  portcullis manifest submit enoad.xml --answer answer.xml
   portcullis manifest submit coach.xlsx --mode bus --number 402 --departure 2030-03-14T09:00
   portcullis manifest hits";
 
@@ -90,12 +91,23 @@ fn print<M: serde::Serialize>(globals: &Globals, message: &M, text: fn(&M) -> St
     }
 }
 
+/// Reads a file of eNOAD or eAPIS, or a cancellation. None if its content is something else.
+fn read_notice(name: &str, bytes: &[u8]) -> Result<Option<arrivals::Notice>, CliError> {
+    let notice = arrivals::recognise(bytes).map(|_| arrivals::read(bytes)).transpose();
+    notice.map_err(|error| CliError::Failed(format!("{name}: {error}")))
+}
+
 /// `-` is the standard input.
 fn read_file(path: &Path) -> Result<Vec<u8>, CliError> {
-    let limit = edifact::MAX_BYTES as u64;
+    let limit = arrivals::BYTES_MAX as u64;
     let bytes = match path.to_str() {
         Some("-") => cli_base::files::read_all(std::io::stdin(), 0, limit),
         _ => cli_base::files::read_up_to(path, limit),
     };
-    bytes.map_err(|error| CliError::path(path, error))
+    // Only XML may be that large.
+    let bounded = |bytes: Vec<u8>| match arrivals::recognise(&bytes) {
+        Some(_) => Ok(bytes),
+        None => cli_base::files::read_all(bytes.as_slice(), bytes.len() as u64, edifact::MAX_BYTES as u64),
+    };
+    bytes.and_then(bounded).map_err(|error| CliError::path(path, error))
 }

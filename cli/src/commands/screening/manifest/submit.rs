@@ -2,26 +2,27 @@
 
 use std::path::PathBuf;
 
+use arrivals::Acknowledgement;
 use cli_base::error::CliError;
 use cli_base::output::note;
 use client::v1;
 use lists::TableOptions;
 use model::access::function::Function;
 
-use super::{list, print, read_file};
+use super::{list, print, read_file, read_notice};
 use crate::commands::records::lookout::change::Once;
 use crate::context::Globals;
 use crate::view::manifest as view;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "The exit code is 1 if all or part of the file was quarantined. Boarding results do not change it."
+    after_help = "The exit code is 1 if all or part of the file is unreadable. Boarding results do not change it."
 )]
 pub struct Args {
-    /// PAXLST, PNRGOV, or with --mode a table in CSV or xlsx; `-` for the standard input.
+    /// PAXLST, PNRGOV, eNOAD, eAPIS, or with --mode a table in CSV or xlsx; `-` for the standard input.
     file: PathBuf,
-    /// Write the CUSRES answer to this file.
-    #[arg(long, value_name = "FILE", conflicts_with = "mode")]
+    /// Write the answer to this file: CUSRES, or XML for eNOAD and eAPIS.
+    #[arg(long, visible_alias = "answer", value_name = "FILE", conflicts_with = "mode")]
     cusres: Option<PathBuf>,
     #[command(flatten)]
     once: Once,
@@ -84,7 +85,13 @@ pub async fn run(globals: &Globals, Args { file, cusres, once, table, journey }:
     }
     let (bytes, name) = (read_file(&file)?, file.display().to_string());
     let (mut request, mut warnings) = (v1::SubmitManifestRequest::default(), Vec::new());
-    match ((!edifact::is_edifact(&bytes)).then(|| list::read(&bytes, &table)), journey.mode.is_some()) {
+    let notice = read_notice(&name, &bytes)?;
+    let notice_id = notice.as_ref().map(|it| it.id.clone());
+    let is_message = notice.is_some() || edifact::is_edifact(&bytes);
+    match ((!is_message).then(|| list::read(&bytes, &table)), journey.mode.is_some()) {
+        (None, true) if notice.is_some() => {
+            return Err(CliError::flag("--mode", "is for tables; a notice names its own journey"));
+        }
         (None, true) => return Err(CliError::flag("--mode", "is for tables; an EDIFACT message names its own flight")),
         (Some(Ok(_)), false) => return Err(CliError::flag(&name, "a table needs --mode, --number and --departure")),
         (Some(Err(error)), true) => return Err(CliError::flag(&name, error)),
@@ -94,15 +101,22 @@ pub async fn run(globals: &Globals, Args { file, cusres, once, table, journey }:
             request.manifest =
                 Some(journey.with(list.travellers.into_iter().map(|(_, traveller)| traveller).collect()));
         }
-        // Even what is unreadable is sent: the cluster keeps it in the quarantine.
-        (_, false) => request.edifact = bytes,
+        (_, false) => match notice {
+            Some(notice) => {
+                warnings.clone_from(&notice.warnings);
+                request.manifest = Some(notice.into_manifest());
+            }
+            // Even what is unreadable is sent: the cluster keeps it in the quarantine.
+            None => request.edifact = bytes,
+        },
     }
     let client = globals.client_for(Function::ManifestSubmit)?;
     request.request_id = once.id(&client);
     let mut answer = client.submit_manifest(request).await?;
     answer.warnings.extend(warnings);
     if let Some(path) = cusres {
-        cli_base::files::write_atomically(&path, answer.cusres.as_bytes())?;
+        let acknowledgement = notice_id.map(|id| Acknowledgement::accepting(id, &answer).to_xml());
+        cli_base::files::write_atomically(&path, acknowledgement.as_ref().unwrap_or(&answer.cusres).as_bytes())?;
     }
     print(globals, &answer, view::submitted)?;
     match answer.quarantined.as_str() {

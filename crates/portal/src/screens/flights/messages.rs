@@ -1,12 +1,15 @@
 //! Submitting a manifest, and correcting or dismissing an EDIFACT message in the quarantine.
 
 use axum::http::StatusCode;
+use bytes::Bytes;
 use client::rpc::{flights, manifests};
 use client::v1;
+use model::base::limits::MESSAGE_BYTES_MAX;
 use serde::Serialize;
 use serde_json::json;
 
 use super::fields;
+use crate::files::FileError;
 use crate::screens::batch::reading::{self, with_files};
 use crate::web::{Cx, Error, Reply};
 
@@ -29,10 +32,14 @@ fn is_spreadsheet(name: &str, content: &[u8]) -> bool {
 pub async fn submit(cx: Cx) -> Reply {
     let is_table = cx.form().get("step") == "table";
     let answer = match cx.form().files.first().filter(|file| !file.content.is_empty()) {
+        Some(file) if arrivals::recognise(&file.content).is_some() => submit_notice(&cx, file.content.clone()).await,
         Some(file) if is_table => submit_table(&cx, file.content.to_vec()).await,
         Some(file) if is_spreadsheet(&file.name, &file.content) => {
             let text = "That file is a spreadsheet. Submit it with the second form, as a crew or passenger list.";
             Err(Error::Http(StatusCode::UNPROCESSABLE_ENTITY, text.into()))
+        }
+        Some(file) if file.content.len() > MESSAGE_BYTES_MAX => {
+            Err(Error::invalid("edifact", "is larger than 4 MiB; send it in parts"))
         }
         Some(file) => {
             let request = v1::SubmitManifestRequest { edifact: file.content.to_vec(), ..Default::default() };
@@ -44,6 +51,16 @@ pub async fn submit(cx: Cx) -> Reply {
         Ok(answer) => cx.page(SUBMIT, json!({ "answer": answer })),
         Err(error) => cx.page_with_error(SUBMIT, (), error),
     }
+}
+
+async fn submit_notice(cx: &Cx, file: Bytes) -> Result<v1::SubmitManifestResponse, Error> {
+    let unusable = |error: arrivals::Error| FileError::Unusable(format!("Nobody was screened. {error}"));
+    let mut notice = with_files(cx, move |_| arrivals::read(&file).map_err(unusable)).await?;
+    let warnings = std::mem::take(&mut notice.warnings);
+    let manifest = Some(notice.into_manifest());
+    let mut answer = cx.send(manifests::SUBMIT, v1::SubmitManifestRequest { manifest, ..Default::default() }).await?;
+    answer.warnings.extend(warnings);
+    Ok(answer)
 }
 
 async fn submit_table(cx: &Cx, file: Vec<u8>) -> Result<v1::SubmitManifestResponse, Error> {

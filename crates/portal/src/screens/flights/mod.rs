@@ -14,6 +14,8 @@ use serde::Serialize;
 use crate::web::{Cx, Error, Reply, Routes};
 
 const ROWS: u32 = 50;
+/// The largest notice of arrival, and its framing.
+const SUBMIT_BYTES_MAX: usize = arrivals::BYTES_MAX + 100_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -27,7 +29,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/flights/passengers/{id}", &[ManifestView], passenger::show)
         .post("/flights/passengers/{id}", &[ManifestView], passenger::change)
         .get("/flights/submit", &[ManifestSubmit], messages::form)
-        .upload("/flights/submit", &[ManifestSubmit], messages::submit)
+        .post_up_to(SUBMIT_BYTES_MAX, "/flights/submit", &[ManifestSubmit], messages::submit)
         .get("/flights/quarantine", &[ManifestView], quarantine)
         .get("/flights/quarantine/{id}", &[ManifestView], messages::show)
         .upload("/flights/quarantine/{id}", &[ManifestSubmit], messages::resolve)

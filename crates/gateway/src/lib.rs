@@ -4,6 +4,7 @@
 //! nodes enforce that system's agreement. Leases, cursors and dead letters are in the cluster.
 
 mod amqp;
+mod amqp1;
 mod backoff;
 #[doc(hidden)]
 pub mod face_simulator;
@@ -17,13 +18,18 @@ mod inbound;
 mod jobs;
 mod lease;
 mod link;
+#[doc(hidden)]
+pub mod mail;
 mod monitor;
 mod outbound;
 #[doc(hidden)]
 pub mod probe;
 mod replay;
+#[doc(hidden)]
+pub mod sample;
 mod secrets;
 mod server;
+mod sftp;
 mod state;
 mod wire;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
 
 use portcullis_tests::gateway::Site;
-use portcullis_tests::{Installation, Ran, days_from_now, files_below};
+use portcullis_tests::{Cli, Installation, Ran, days_from_now, files_below};
 use serde_json::{Value, json};
 
 use crate::user_add::words;
@@ -17,6 +17,20 @@ fn steps(ran: &Ran) -> String {
 }
 
 const DELIVERED: &str = "interface:ok agreement:ok gateway:ok sample:ok";
+
+#[test]
+fn a_sample_is_checked_against_a_catalogue_entry_without_a_cluster() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("sample.json");
+    let test = |items: Value| {
+        std::fs::write(&file, items.to_string()).unwrap();
+        Cli::new().run(&["partner", "test", "atf", "--sample", file.to_str().unwrap()])
+    };
+    let deletion = json!({"type": "lookout", "reference": "W-1", "operation": "delete"});
+    assert_eq!(test(json!([deletion])).ok().json()["passed"], true);
+    let report = test(json!([deletion, {"type": "apis", "reference": "W-2"}])).fails(1, &["has faults"]).json();
+    assert_eq!((&report["faults"][0]["row"], &report["faults"][0]["field"]), (&json!(2), &json!("type")));
+}
 
 #[test]
 fn two_administrators_connect_partners_with_every_control_on_and_the_samples_store_nothing() {
@@ -44,6 +58,12 @@ fn two_administrators_connect_partners_with_every_control_on_and_the_samples_sto
     for partner in ["AIR", "police-feed"] {
         assert_eq!(steps(&run(&format!("partner test {partner} --wait 90")).ok()), DELIVERED);
     }
+
+    let table = "reference,data.subject,data.names.0.kind,data.names.0.full,data.action,data.reason\n\
+                 W-1,person,primary,Ivo Brandt,refer,Wanted\n";
+    std::fs::write(installation.dir().join("sample.csv"), table).unwrap();
+    let checked = run("partner test police-feed --sample sample.csv").ok().json();
+    assert_eq!((&checked["declared"], &checked["read"]), (&json!(true), &json!(1)));
 
     assert_eq!(run("lookout list --all").ok().stdout, "");
     assert!(!run("manifest flights").ok().stdout.contains("ZZ000"));

@@ -3,7 +3,7 @@
 
 pub mod files;
 pub mod https;
-mod notices;
+pub mod notices;
 pub mod queue;
 
 use arrivals::Kind;

@@ -9,7 +9,7 @@ use crate::fault::{Fault, blocking};
 use crate::link::id_of;
 
 /// Reads a notice of the interface's kind, or a cancellation.
-fn read(expected: Kind, message: &[u8]) -> Result<Notice, arrivals::Error> {
+pub fn read(expected: Kind, message: &[u8]) -> Result<Notice, arrivals::Error> {
     let notice = arrivals::read(message)?;
     if [expected, Kind::Cancellation].contains(&notice.kind) {
         return Ok(notice);

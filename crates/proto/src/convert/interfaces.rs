@@ -165,7 +165,6 @@ mod tests {
             (message("csv", "sftp", "", "screening"), "csv folder transport=sftp"),
             (narrowed, "json folder format=nist-itl names"),
             (queried("nlets", "nlets-xml"), "json https query.protocol=nlets-xml"),
-            (queried("ncic", "ncic-text"), "json https query.protocol=ncic-text"),
         ] {
             let it = declaration_from(sent.clone()).expect(stored);
             assert_eq!(format!("{} {} {}", it.format, it.transport, codes(&it.fields).join(" ")), stored);
@@ -186,7 +185,7 @@ mod tests {
             ("address: must be sftp://", message("json", "sftp", "a/b", "lookout")),
             ("address: must be a relative", message("json", "folder", "sftp://h/a", "lookout")),
             ("query.protocol: must be adapter", queried("face", "nlets-xml")),
-            ("query.protocol: has no requests", queried("personnel", "ncic-text")),
+            ("query.protocol: has no requests", queried("personnel", "nlets-xml")),
         ] {
             let Invalid { field, reason } = declaration_from(bad).expect_err(expected);
             assert!(format!("{field}: {reason}").starts_with(expected), "{field}: {reason}");

@@ -46,6 +46,8 @@ const FEDERATED: &str = "Warning: once this is approved, no traveller gets GO un
 const SIGN_IN: &str = "The gateway also needs its credentials for that server. The manual's page on the gateway names \
                        their files.";
 
+const NLETS: &str = "Before the approval, give the gateway your ORI and the other Nlets settings in its secret";
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     #[command(flatten)]
@@ -142,6 +144,7 @@ impl Added {
             Some(format!("{} needs the following. Secrets are shown only now.\n  {}", self.agency, needs.join("\n  "))),
             declaration.map(|_| self.for_gateway(secrets)),
             declaration.filter(|it| it.transport == Transport::Amqp || uses_sftp(it)).map(|_| SIGN_IN.to_string()),
+            declaration.and_then(|it| it.dialect(Setting::Protocol)).map(|_| format!("{NLETS} {}.nlets.", self.id)),
             plan.lanes_wait().then(|| format!("{FEDERATED} {}`.", self.id)),
             self.progress.next_step(),
             Some(format!("Then check the connection:\n  portcullis partner test {}", self.agency)),

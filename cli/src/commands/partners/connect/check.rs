@@ -34,21 +34,34 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(40);
 const KEY_VARIABLE: &str = "PORTCULLIS_API_KEY";
 
 pub(super) const HELP: &str = r#"No sample stores a record. A carrier's is a manifest that is marked as a test, and a feed's is a message without items.
-Screening and federated partners get a query for an invented name. Nothing is sent over AMQP or a feed that only sends.
+Screening and federated partners get a query for an invented name. Nothing is sent over AMQP or SFTP, in the formats
+enoad, eapis and nist-itl, or to a feed that only sends.
 Needs interface-manage, user-view for a screening partner, and ncic-query for NCIC, Nlets, CLETS and CPIC.
 It exits with 1 if a step fails.
 
 JSON: {"partner","passed","steps":[{"connection","step","outcome","detail"}]}; "outcome" is ok, failed or skipped.
 
+--sample checks a file that the partner would send, or its reply in nlets-xml, and lists each fault with row,
+field and cause. The file stays on this machine. A catalogue entry needs no cluster. It exits with 1 if there is a fault.
+
+JSON with --sample: {"interface","declared","passed","read","meaning","faults":[{"row","field","cause"}],"warnings":[...]}.
+
 Examples:
   portcullis partner test AIR
-  portcullis partner test BANK --key-file bank.key"#;
+  portcullis partner test BANK --key-file bank.key
+  portcullis partner test air-carrier --declared --sample flight.edi"#;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// The partner's agency, or one interface.
+    /// The partner's agency, or one interface. With --sample: a catalogue entry, or else an interface.
     #[arg(value_name = "NAME")]
     partner: String,
+    /// Check this file of the partner instead of the connection.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["key_file", "gateway", "folder_root", "ca", "wait"])]
+    sample: Option<PathBuf>,
+    /// Check the sample against the declared interface, even if the catalogue has an entry of that name.
+    #[arg(long, requires = "sample")]
+    declared: bool,
     /// A file with a screening partner's API key [default: PORTCULLIS_API_KEY, or else a prompt].
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
@@ -109,6 +122,9 @@ struct Tester<'a> {
 }
 
 pub(super) async fn run(globals: &Globals, args: &Args) -> Result<(), CliError> {
+    if let Some(file) = &args.sample {
+        return super::sample_file::run(globals, &args.partner, file, args.declared, args.secrets.as_deref()).await;
+    }
     let (context, path) = (globals.acting_for(Function::InterfaceManage)?, globals.context_path()?);
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
     let site = Site::of(path);

@@ -3,6 +3,7 @@
 mod add;
 mod check;
 mod sample;
+mod sample_file;
 mod secrets;
 mod template;
 
@@ -15,7 +16,7 @@ pub(crate) enum Command {
     /// Propose a partner's agency, agreement, interface and key at once, from a template.
     #[command(after_help = add::HELP)]
     Add(Box<add::Args>),
-    /// Send a harmless sample through a partner's connections, and say which step fails.
+    /// Send a harmless sample through a partner's connections, and say which step fails; or check a partner's file.
     #[command(after_help = check::HELP)]
     Test(Box<check::Args>),
 }

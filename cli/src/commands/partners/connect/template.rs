@@ -109,7 +109,7 @@ pub(super) struct Plan {
     #[arg(long, value_parser = ["json", "csv", "niem", "nist-itl", "edifact", "enoad", "eapis"], help_heading = INTERFACE)]
     format: Option<String>,
     /// Federated: portcullis if the address is another cluster's portal [default: adapter].
-    #[arg(long, value_parser = ["adapter", "portcullis", "nlets-xml", "ncic-text"], help_heading = INTERFACE)]
+    #[arg(long, value_parser = ["adapter", "portcullis", "nlets-xml"], help_heading = INTERFACE)]
     protocol: Option<String>,
     /// Federated: ncic, iii, nlets, clets, cpic, personnel, other, or face to compare photographs [default: other].
     #[arg(long, value_name = "SERVICE", help_heading = INTERFACE)]

@@ -86,7 +86,7 @@ struct Settings {
     /// Make it a federated partner: ncic, iii, nlets, clets, cpic, personnel or other. With face it only compares faces.
     #[arg(long, alias = "query", value_name = "SERVICE")]
     query_service: Option<String>,
-    /// How it is queried: adapter, nlets-xml, ncic-text, or portcullis for another cluster's portal.
+    /// How it is queried: adapter, nlets-xml, or portcullis for another cluster's portal.
     #[arg(long, value_name = "PROTOCOL")]
     query_protocol: Option<String>,
     /// How long a query may take: 100 to 30,000; 0: the default of 3,000.
@@ -210,6 +210,6 @@ mod tests {
             assert!(names.insert(it.name), "{} appears twice", entry.name);
             services.extend(it.query.map(|query| query.service.code()));
         }
-        assert_eq!((names.len(), services.len()), (64, QueryService::ALL.len() - 1));
+        assert_eq!((names.len(), services.len()), (68, QueryService::ALL.len() - 1));
     }
 }

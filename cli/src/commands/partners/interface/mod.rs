@@ -1,6 +1,6 @@
 //! `interface`: declarations of partner interfaces, their status and their dead letters.
 
-mod declare;
+pub(super) mod declare;
 mod letters;
 
 use cli_base::error::CliError;

@@ -110,7 +110,7 @@ fn is_safe_path(path: &str) -> bool {
     path.split('/').all(|it| !it.is_empty() && !it.starts_with('.') && it.chars().all(is_safe))
 }
 
-/// The host in lower case, the port and the path of a valid SFTP address.
+/// The host in lower case, the port and the path of a valid SFTP address. `~/` is the account's home.
 fn sftp_parts(address: &str) -> Option<(String, u16, &str)> {
     let (server, path) = address.strip_prefix("sftp://")?.split_once('/')?;
     let (host, port) = server.rsplit_once(':').filter(|_| !server.ends_with(']')).unwrap_or((server, "22"));
@@ -119,7 +119,9 @@ fn sftp_parts(address: &str) -> Option<(String, u16, &str)> {
         None => is_safe_path(host),
     };
     let port = port.parse::<u16>().ok().filter(|number| *number != 0 && !port.starts_with('+'))?;
-    (is_host && is_safe_path(path)).then(|| (host.to_ascii_lowercase(), port, path))
+    let is_part = |it: &str| is_safe_path(it.trim_start_matches('.'));
+    (is_host && path.strip_prefix("~/").unwrap_or(path).split('/').all(is_part))
+        .then(|| (host.to_ascii_lowercase(), port, path))
 }
 
 /// Checks the name of an interface, which is also used in file names and URLs.

@@ -26,7 +26,6 @@ pub enum Dialect {
     Sftp,
     Amqp1,
     NletsXml,
-    NcicText,
 }
 
 impl Setting {
@@ -62,8 +61,7 @@ impl Setting {
 }
 
 impl Dialect {
-    pub const ALL: [Self; 7] =
-        [Self::Enoad, Self::Eapis, Self::NistItl, Self::Sftp, Self::Amqp1, Self::NletsXml, Self::NcicText];
+    pub const ALL: [Self; 6] = [Self::Enoad, Self::Eapis, Self::NistItl, Self::Sftp, Self::Amqp1, Self::NletsXml];
 
     fn row(self) -> (Setting, &'static str, &'static str) {
         match self {
@@ -73,7 +71,6 @@ impl Dialect {
             Self::Sftp => (Setting::Transport, "sftp", Transport::Folder.code()),
             Self::Amqp1 => (Setting::Transport, "amqp-1.0", Transport::Amqp.code()),
             Self::NletsXml => (Setting::Protocol, "nlets-xml", QueryProtocol::Adapter.code()),
-            Self::NcicText => (Setting::Protocol, "ncic-text", QueryProtocol::Adapter.code()),
         }
     }
 

@@ -35,6 +35,7 @@ pub(super) fn all() -> Vec<Addition> {
         under("table", "import", commands::records::table::switch::run),
         under("generate", "border", commands::tools::passports::run),
         under("lookout", "update", commands::records::lookout::edits::run),
+        under("notice", "forward", commands::records::notice::mail::run),
         under("override", "record", commands::screening::approve_override::run),
         under("playground", "add-node", crate::playground::month::run),
         under("lookout", "review", commands::records::lookout::checks::run),

@@ -242,7 +242,7 @@ pub enum Command {
     Completion(completion::Args),
     /// Serve the web portal and the yente-compatible API.
     Portal(Box<portal::Args>),
-    /// Run partner interfaces over HTTPS, drop folders and AMQP.
+    /// Run partner interfaces over HTTPS, drop folders, SFTP and AMQP.
     Gateway(Box<gateway::Args>),
     /// Issue, list and revoke the API keys of partner systems.
     #[command(subcommand)]

@@ -26,10 +26,12 @@ pub(crate) enum Kind {
     Portal,
     Gateway,
     Refresh,
+    Mail,
 }
 
 impl Kind {
-    pub(crate) const ALL: [Self; 5] = [Self::Node, Self::Authority, Self::Portal, Self::Gateway, Self::Refresh];
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Node, Self::Authority, Self::Portal, Self::Gateway, Self::Refresh, Self::Mail];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -38,6 +40,7 @@ impl Kind {
             Self::Portal => "portal",
             Self::Gateway => "gateway",
             Self::Refresh => "refresh",
+            Self::Mail => "mail",
         }
     }
 

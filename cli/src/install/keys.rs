@@ -79,6 +79,7 @@ impl Kind {
             Self::Portal => &["portal"],
             Self::Gateway => &["gateway"],
             Self::Refresh => &["source", "refresh"],
+            Self::Mail => &["notice", "mail"],
         }
     }
 
@@ -86,7 +87,7 @@ impl Kind {
     pub(super) fn required(self) -> &'static [&'static str] {
         match self {
             Self::Node => &["node-id", "listen", "http", "data-dir", "key-file"],
-            Self::Refresh => &["context"],
+            Self::Refresh | Self::Mail => &["context"],
             Self::Authority | Self::Portal | Self::Gateway => &[],
         }
     }
@@ -104,6 +105,9 @@ pub(super) fn of(kind: Kind, root: &Command) -> Vec<(String, Type)> {
     }
     if kind == Kind::Refresh {
         keys.extend([("context".to_string(), Type::Path), (EVERY_MINUTES.to_string(), Type::Number)]);
+    }
+    if kind == Kind::Mail {
+        keys.push(("context".to_string(), Type::Path));
     }
     keys
 }

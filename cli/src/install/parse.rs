@@ -11,7 +11,7 @@ use super::keys::{self, EVERY_MINUTES, Type};
 use crate::command_line;
 
 const CONTEXT: &str = "context";
-const SECTIONS: &str = "[node], [authority], [portal], [gateway] and [refresh]";
+const SECTIONS: &str = "[node], [authority], [portal], [gateway], [refresh] and [mail]";
 /// The longest refresh interval: a week. The refresh account would be locked if it were unused for 35 days.
 const MINUTES_MAX: u64 = 7 * 24 * 60;
 
@@ -189,6 +189,17 @@ mod tests {
              --cookie-key-file=/site/cookie --idle-lock=60"
         );
         assert_eq!(config.checked().expect("reads again").to_text(), config.to_text());
+    }
+
+    #[test]
+    fn the_mail_section_runs_as_the_account_of_its_context() {
+        let text = "[mail]\ncontext = 'c'\nserver = 's'\nfrom = 'a@b.org'\nto = ['c@d.org']\nportal-url = 'https://p'";
+        assert_eq!(
+            arguments(&read(text).expect("valid"), Kind::Mail),
+            "notice mail --context=/site/c --server=s --from=a@b.org --to=c@d.org --portal-url=https://p"
+        );
+        let fault = read(&text.replace("c@d.org", "nobody")).expect_err("no address");
+        assert!(fault.starts_with("5: mail.to: "), "{fault}");
     }
 
     #[test]

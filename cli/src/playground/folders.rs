@@ -66,7 +66,7 @@ pub(super) fn adopt(dir: &Dir, layout: &Layout, node: &NodeLayout, config: &mut 
         match section.kind {
             Kind::Node => apply_layout(section, &playground_dir, layout, node),
             Kind::Authority => section.set("dir", text(playground_dir.pki())),
-            Kind::Portal | Kind::Gateway | Kind::Refresh => {}
+            Kind::Portal | Kind::Gateway | Kind::Refresh | Kind::Mail => {}
         }
     }
     Ok(())

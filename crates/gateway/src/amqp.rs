@@ -109,7 +109,8 @@ pub fn short(name: &str) -> Result<ShortString, Fault> {
     ShortString::try_new(name).map_err(|_| Fault::Setup("an AMQP name is longer than 255 bytes"))
 }
 
-fn uri(address: &str, login: Option<(String, String)>) -> Result<AMQPUri, Fault> {
+/// Checks a broker's address, and adds the login.
+pub fn uri(address: &str, login: Option<(String, String)>) -> Result<AMQPUri, Fault> {
     let is_safe = |uri: &AMQPUri| {
         let host = uri.authority.host.trim_matches(['[', ']']);
         uri.scheme == AMQPScheme::AMQPS || host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())

@@ -5,6 +5,7 @@ use std::time::Duration;
 use client::ClientError;
 
 use crate::https::HttpsError;
+use crate::sftp::SftpError;
 
 /// A failure after which the work is tried again. Its text is logged, so it never quotes a message or a secret.
 #[derive(Debug, thiserror::Error)]
@@ -23,6 +24,8 @@ pub enum Fault {
     Status { status: u16, retry_after: Option<Duration> },
     #[error("drop folder: {0}")]
     Folder(#[from] std::io::Error),
+    #[error("SFTP: {0}")]
+    Sftp(#[from] SftpError),
     #[error("broker: {0}")]
     Broker(String),
     #[error("internal error: {0}")]

@@ -80,10 +80,9 @@ async fn run(link: Arc<Link>, job: Job, mut position: feed::Position) {
         let attempt = match job {
             Job::Inbound => match link.transport {
                 Carriage::Https => return,
-                Carriage::Folder => inbound::files::run(&link).boxed(),
+                Carriage::Folder | Carriage::Sftp => inbound::files::run(&link).boxed(),
                 Carriage::Amqp => inbound::queue::run(&link).boxed(),
-                Carriage::Sftp => async { Err(Fault::Setup("sftp is not filled in yet")) }.boxed(),
-                Carriage::Amqp1 => async { Err(Fault::Setup("amqp-1.0 is not filled in yet")) }.boxed(),
+                Carriage::Amqp1 => inbound::queue::run_amqp1(&link).boxed(),
             },
             Job::Outbound if link.is_carrier() => boarding::run(&link).boxed(),
             Job::Outbound => feed::run(&link, &mut position).boxed(),
@@ -102,7 +101,8 @@ async fn queries(link: &Link) -> Result<(), Fault> {
     let stop = link.state.stop.child_token();
     let _stop_when_cut_off = stop.clone().drop_guard();
     let (client, state) = (link.client.clone(), link.state.clone());
-    let mut serving = federation::serve(client, link.declaration.clone(), link.endpoint()?, state, stop).boxed();
+    let (endpoint, sender) = (link.endpoint()?, link.secrets.nlets.clone());
+    let mut serving = federation::serve(client, link.declaration.clone(), endpoint, sender, state, stop).boxed();
     if let Ok(ended) = timeout(QUERIES_RECOVERED, &mut serving).await {
         return Ok(ended?);
     }

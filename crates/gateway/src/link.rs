@@ -9,7 +9,7 @@ use model::base::ids::to_hex;
 use sha2::{Digest, Sha256};
 
 use crate::backoff;
-use crate::fault::{Fault, blocking};
+use crate::fault::Fault;
 use crate::folder::Folder;
 use crate::gateway::Gateway;
 use crate::https::Endpoint;
@@ -52,15 +52,15 @@ impl Link {
         self.secrets.endpoint(&self.declaration.address, self.authorities())
     }
 
-    /// Works on the drop folder.
-    pub async fn in_folder<T: Send + 'static>(
-        &self,
-        work: impl FnOnce(Folder) -> std::io::Result<T> + Send + 'static,
-    ) -> Result<T, Fault> {
+    /// Opens the drop folder, on this machine or on the partner's server.
+    pub async fn folder(&self) -> Result<Folder, Fault> {
+        let address = &self.declaration.address;
+        if self.transport == Carriage::Sftp {
+            return Ok(Box::pin(Folder::over_sftp(address, &self.secrets.ssh)).await?);
+        }
         let root =
             self.gateway.settings.folder_root.as_ref().ok_or(Fault::Setup("the gateway has no --folder-root"))?;
-        let folder = Folder::new(root, &self.declaration.address);
-        Ok(blocking(move || work(folder)).await??)
+        Ok(Folder::local(root, address))
     }
 
     /// Records a failure and waits for the next attempt. Returns the failure if the gateway is stopping.

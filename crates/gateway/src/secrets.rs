@@ -27,8 +27,21 @@ pub struct Secrets {
     pub authorities: Option<(PathBuf, String)>,
     /// The gateway's certificate chain and key for mutual TLS: the file, and a digest that shows a change.
     pub identity: Option<(PathBuf, [u8; 32])>,
+    pub ssh: SshSecrets,
+    /// The ORI and the other settings for sending Nlets messages.
+    pub nlets: Option<nlets::Sender>,
     /// The digests of the bearer tokens that the partner may send.
     accepted: Vec<[u8; 32]>,
+}
+
+/// What the gateway needs to log in to an SFTP server. Keys are in OpenSSH's text formats.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct SshSecrets {
+    pub user: Option<String>,
+    /// The gateway's private key.
+    pub key: Option<String>,
+    /// The public keys that the server may have, one per line.
+    pub host_keys: String,
 }
 
 /// The interfaces that have a key.
@@ -66,12 +79,19 @@ impl Secrets {
             Some((user, password)) => Ok((user.to_string(), password.to_string())),
             None => Err(invalid("amqp", "must be USER:PASSWORD")),
         });
+        let sender = read("nlets")?.map(|text| nlets::Sender::parse(&text)).transpose();
         Ok(Self {
             key: word("key")?.ok_or_else(|| invalid("key", "is missing"))?,
             token: word("token")?,
             login: login.transpose()?,
             authorities: read("ca.pem")?.map(|pem| (path("ca.pem"), pem)),
             identity: read("client.pem")?.map(|pem| (path("client.pem"), Sha256::digest(pem).into())),
+            ssh: SshSecrets {
+                user: word("sftp-user")?,
+                key: read("sftp-key")?,
+                host_keys: read("sftp-host-keys")?.unwrap_or_default(),
+            },
+            nlets: sender.map_err(|error| invalid("nlets", &error.to_string()))?,
             accepted: inbound.split_whitespace().map(|token| Sha256::digest(token).into()).collect(),
         })
     }

@@ -1,4 +1,4 @@
-//! A real RabbitMQ on loopback, in a site's temporary directory. Gateways reach it over TLS.
+//! A real RabbitMQ on loopback, in a site's temporary directory. Gateways reach it over TLS, with AMQP 0-9-1 or 1.0.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -29,7 +29,7 @@ pub struct Broker<'a> {
 impl<'a> Broker<'a> {
     pub fn start(site: &'a Site) -> Self {
         let program = std::env::var_os("RABBITMQ_SERVER").map_or(SERVER.into(), PathBuf::from);
-        assert!(program.exists(), "{} is missing: run `scripts/setup --amqp`", program.display());
+        assert!(program.exists(), "{} is missing: run `scripts/setup --gateway`", program.display());
         let (dir, pki) = (site.playground.path("rabbitmq"), site.playground.text_path("data/pki"));
         let [plain_port, tls_port, epmd_port, erlang_port] = [(); 4].map(|()| free_port());
         let (user, password) = LOGIN.split_once(':').expect("a login");
@@ -41,6 +41,7 @@ impl<'a> Broker<'a> {
         );
         std::fs::create_dir(&dir).expect("a directory");
         std::fs::write(dir.join("rabbitmq.conf"), config).expect("a file");
+        std::fs::write(dir.join("plugins"), "[rabbitmq_amqp1_0].\n").expect("a file");
         let mut command = Command::new(program);
         for (name, file) in [
             ("CONFIG_FILE", "rabbitmq.conf"),
@@ -104,12 +105,23 @@ impl<'a> Broker<'a> {
 
     /// Returns when the broker has stored the messages.
     pub fn publish(&self, queue: &str, messages: &[String]) {
+        self.store(queue, BasicProperties::default(), messages);
+    }
+
+    /// Stores messages whose AMQP 1.0 body is a value section. Each value is given in that protocol's encoding.
+    pub fn publish_values(&self, queue: &str, values: &[Vec<u8>]) {
+        let sections = Vec::from_iter(values.iter().map(|value| [&[0x00_u8, 0x53, 0x77][..], &value[..]].concat()));
+        // RabbitMQ passes on the payload of this type as sections.
+        self.store(queue, BasicProperties::default().with_type("amqp-1.0".into()), &sections);
+    }
+
+    fn store(&self, queue: &str, properties: BasicProperties, messages: &[impl AsRef<[u8]>]) {
         self.with(queue, async |channel| {
             channel.confirm_select(Default::default()).await?;
             for message in messages {
-                let persistent = BasicProperties::default().with_delivery_mode(2);
+                let persistent = properties.clone().with_delivery_mode(2);
                 let sent =
-                    channel.basic_publish("".into(), queue.into(), Default::default(), message.as_bytes(), persistent);
+                    channel.basic_publish("".into(), queue.into(), Default::default(), message.as_ref(), persistent);
                 assert!(sent.await?.await?.is_ack());
             }
             Ok(())

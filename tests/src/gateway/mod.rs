@@ -3,8 +3,10 @@
 mod broker;
 mod partner;
 mod process;
+mod sftp;
+mod smtp;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 pub use broker::Broker;
@@ -13,6 +15,8 @@ use model::access::api_key::{digest_of, generate};
 use model::base::ids::to_hex;
 pub use partner::{Partner, Request};
 pub use process::Gateway;
+pub use sftp::SftpServer;
+pub use smtp::MailServer;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::system::SystemEntropy;
@@ -179,15 +183,19 @@ impl Site {
 
     /// The files in a directory below the folder root, by name.
     pub fn files(&self, path: &str) -> Vec<Vec<u8>> {
-        let mut files = if self.folder(path).exists() { files_below(&self.folder(path)) } else { Vec::new() };
-        files.sort();
-        files.iter().map(|file| std::fs::read(file).expect("a file")).collect()
+        read_files(&self.folder(path))
     }
 }
 
 /// The bearer token that [`Site::key`] sets up for an interface's partner.
 pub fn inbound_token(interface: &str) -> String {
     format!("{interface:_<48}")
+}
+
+fn read_files(dir: &Path) -> Vec<Vec<u8>> {
+    let mut files = if dir.exists() { files_below(dir) } else { Vec::new() };
+    files.sort();
+    files.iter().map(|file| std::fs::read(file).expect("a file")).collect()
 }
 
 fn write_whole(dir: PathBuf, name: &str, content: &[u8]) {

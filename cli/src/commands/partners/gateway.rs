@@ -58,7 +58,7 @@ pub struct Args {
     /// A revocation list for the nodes' certificates (repeatable).
     #[arg(long, value_name = "FILE")]
     tls_crl: Vec<PathBuf>,
-    /// The directory with NAME.key, and as needed NAME.token, NAME.inbound-token, NAME.ca.pem and NAME.amqp.
+    /// The directory with NAME.key, and as needed NAME.token, NAME.inbound-token, NAME.ca.pem, NAME.amqp and NAME.sftp-*.
     #[arg(long, value_name = "DIR", required_unless_present = "playground")]
     secrets: Option<PathBuf>,
     /// The directory that contains all drop folders.
@@ -160,9 +160,9 @@ impl Args {
 /// Runs until SIGINT or SIGTERM.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     args.check()?;
-    // The AMQP library is silenced because it may log the content of messages. `try_init` fails only if a logger is
+    // The AMQP and SFTP libraries are silenced because they may log the content of messages. `try_init` fails only if a logger is
     // already installed.
-    let filter = "warn,channel=info,gateway=info,lapin=off";
+    let filter = "warn,channel=info,gateway=info,lapin=off,russh=off";
     let _ = tracing_subscriber::fmt().json().with_env_filter(filter).with_writer(std::io::stderr).try_init();
     let gateway = Gateway::new(args.settings()?);
     let ((mut partners, address), (probes, http)) = (listen(args.listen).await?, listen(args.http).await?);

@@ -54,6 +54,7 @@ impl Plan {
                 Kind::Gateway => level.has(Feature::Interfaces) && !options.is_screening(),
                 Kind::Refresh => level.has(Feature::Sources),
                 Kind::Node => true,
+                Kind::Mail => false,
             };
             is_possible && !options.without.contains(&kind)
         };

@@ -7,13 +7,16 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use lapin::BasicProperties;
 use lapin::types::AMQPValue;
+use model::base::time::UnixMillis;
 
-use super::{MESSAGE_BYTES_MAX, TOO_LARGE, process, report_kept};
+use super::{process, report_kept, too_large};
 use crate::amqp::{Broker, in_time, short};
+use crate::amqp1::{Content, Inbox, Outbox};
 use crate::fault::Fault;
 use crate::link::{Link, id_of};
 use crate::outbound::Outlet;
 use crate::state::Job;
+use crate::wire::Carriage;
 
 /// A failed job counts as recovered once the queue has been empty for this long. A successful connection is not enough,
 /// because the queue's first message may keep failing.
@@ -29,28 +32,74 @@ enum Step {
     Report(String),
 }
 
+/// AMQP 0-9-1.
 pub async fn run(link: &Link) -> Result<(), Fault> {
     let broker = Broker::connect(link).await?;
     let (mut messages, mut outlet) = (broker.consume(&link.declaration.queue).await?, Outlet::new(link));
     while let Some(next) = link.state.stop.run_until_cancelled(tokio::time::timeout(QUIET, messages.next())).await {
         if let Ok(next) = next {
             let message = next.ok_or_else(|| Fault::Broker("the queue or the connection is gone".into()))??;
-            let (body, mut step) = (Bytes::from(message.data), Step::Process);
-            if requeue_count(&message.properties) >= RETURNS_BEFORE_COPY
-                && let Err(fault) = keep_copy(link, &body).await
-            {
-                tracing::warn!(interface = link.state.name, %fault, "the broker may soon drop a message");
-            }
-            // Retried here: a broker may drop a message that is returned to it too often.
-            while let Err(fault) = process_from_step(link, &mut outlet, &body, &mut step).await {
-                if !broker.is_connected() {
-                    return Err(fault);
-                }
-                link.back_off(Job::Inbound, fault).await?;
-            }
+            let returns = requeue_count(&message.properties);
+            take(link, &mut outlet, Bytes::from(message.data), returns, || broker.is_connected()).await?;
             in_time(message.acker.ack(Default::default())).await?;
         }
         link.state.succeeded(Job::Inbound);
+    }
+    Ok(())
+}
+
+/// AMQP 1.0.
+pub async fn run_amqp1(link: &Link) -> Result<(), Fault> {
+    let (mut inbox, mut outlet) = (Inbox::open(link).await?, Outlet::new(link));
+    while let Some(next) = link.state.stop.run_until_cancelled(tokio::time::timeout(QUIET, inbox.next())).await {
+        if let Ok(next) = next {
+            let (delivery, content) = next?;
+            match content {
+                Content::Bytes { body, returns } => {
+                    take(link, &mut outlet, body, returns.into(), || inbox.is_connected()).await?;
+                    inbox.accept(delivery).await?;
+                }
+                Content::Other(body) => {
+                    let id = id_of(format!("{body:?}").as_bytes());
+                    Outbox::open(link, &rejected_queue(link)).await?.send_body(&id, None, *body).await?;
+                    report(link, &id, "its body is neither data nor a string").await?;
+                    inbox.accept(delivery).await?;
+                }
+                Content::Undecodable => {
+                    let reason = format!(
+                        "the message of {} is not valid AMQP 1.0",
+                        UnixMillis(link.gateway.now()).rfc3339_seconds()
+                    );
+                    report_kept(link, "only if the broker has a dead-letter queue", &reason).await?;
+                    inbox.reject(delivery).await?;
+                }
+            }
+        }
+        link.state.succeeded(Job::Inbound);
+    }
+    Ok(())
+}
+
+/// Processes a message that the broker has taken back `returns` times. After success it may be acknowledged.
+async fn take(
+    link: &Link,
+    outlet: &mut Outlet<'_>,
+    body: Bytes,
+    returns: i64,
+    is_connected: impl Fn() -> bool,
+) -> Result<(), Fault> {
+    if returns >= RETURNS_BEFORE_COPY
+        && let Err(fault) = keep_copy(link, &body).await
+    {
+        tracing::warn!(interface = link.state.name, %fault, "the broker may soon drop a message");
+    }
+    let mut step = Step::Process;
+    // Retried here: a broker may drop a message that is returned to it too often.
+    while let Err(fault) = process_from_step(link, outlet, &body, &mut step).await {
+        if !is_connected() {
+            return Err(fault);
+        }
+        link.back_off(Job::Inbound, fault).await?;
     }
     Ok(())
 }
@@ -64,7 +113,7 @@ fn requeue_count(properties: &BasicProperties) -> i64 {
 async fn process_from_step(link: &Link, outlet: &mut Outlet<'_>, body: &Bytes, step: &mut Step) -> Result<(), Fault> {
     loop {
         *step = match &*step {
-            Step::Process if body.len() > MESSAGE_BYTES_MAX => Step::StoreRejected(TOO_LARGE.into()),
+            Step::Process if body.len() > link.format.bytes_max() => Step::StoreRejected(too_large(link)),
             Step::Process => {
                 let _memory = link.gateway.memory.acquire_many(body.len() as u32).await;
                 let Some(reason) = process(link, outlet, body.clone()).await? else { return Ok(()) };
@@ -74,7 +123,7 @@ async fn process_from_step(link: &Link, outlet: &mut Outlet<'_>, body: &Bytes, s
                 store_rejected(link, body).await?;
                 Step::Report(reason.clone())
             }
-            Step::Report(reason) => return report(link, body, reason).await,
+            Step::Report(reason) => return report(link, &id_of(body), reason).await,
         };
     }
 }
@@ -86,15 +135,18 @@ fn rejected_queue(link: &Link) -> String {
 /// Stores a message in the queue of rejected ones. It uses its own connection, because a refusal closes the connection,
 /// and closing the consumer's would requeue the message again.
 async fn store_rejected(link: &Link, body: &[u8]) -> Result<(), Fault> {
+    if link.transport == Carriage::Amqp1 {
+        return Outbox::open(link, &rejected_queue(link)).await?.send(&id_of(body), None, body).await;
+    }
     let properties = BasicProperties::default().with_message_id(short(&id_of(body))?);
     Broker::connect(link).await?.store(&rejected_queue(link), properties, body).await
 }
 
-async fn report(link: &Link, body: &[u8], reason: &str) -> Result<(), Fault> {
-    report_kept(link, &format!("as message {} in the queue {}", id_of(body), rejected_queue(link)), reason).await
+async fn report(link: &Link, id: &str, reason: &str) -> Result<(), Fault> {
+    report_kept(link, &format!("as message {id} in the queue {}", rejected_queue(link)), reason).await
 }
 
 async fn keep_copy(link: &Link, body: &[u8]) -> Result<(), Fault> {
     store_rejected(link, body).await?;
-    report(link, body, "it is near the broker's delivery limit; this is a copy, and processing goes on").await
+    report(link, &id_of(body), "it is near the broker's delivery limit; this is a copy, and processing goes on").await
 }

@@ -8,7 +8,9 @@ use std::time::Duration;
 use lapin::BasicProperties;
 
 use crate::amqp::{Broker, short};
+use crate::amqp1::Outbox;
 use crate::fault::Fault;
+use crate::folder::Folder;
 use crate::https::Endpoint;
 use crate::link::Link;
 use crate::wire::Carriage;
@@ -22,11 +24,13 @@ pub struct Outlet<'a> {
     link: &'a Link,
     endpoint: Option<Endpoint>,
     broker: Option<Broker>,
+    outbox: Option<Box<Outbox>>,
+    folder: Option<Folder>,
 }
 
 impl<'a> Outlet<'a> {
     pub fn new(link: &'a Link) -> Self {
-        Self { link, endpoint: None, broker: None }
+        Self { link, endpoint: None, broker: None, outbox: None, folder: None }
     }
 
     /// Sends a message of `items` items, and returns once the partner's side has it.
@@ -35,13 +39,8 @@ impl<'a> Outlet<'a> {
         match link.transport {
             Carriage::Https => self.post(id, body).await?,
             Carriage::Amqp => self.publish(id, body).await?,
-            Carriage::Amqp1 => return Err(Fault::Setup("amqp-1.0 is not filled in yet")),
-            Carriage::Sftp => return Err(Fault::Setup("sftp is not filled in yet")),
-            Carriage::Folder => {
-                let (name, body, now) =
-                    (format!("{id}.{}", link.format.extension()), body.to_vec(), link.gateway.stamp());
-                link.in_folder(move |folder| folder.send(&name, &body, now)).await?;
-            }
+            Carriage::Amqp1 => self.transfer(id, body).await?,
+            Carriage::Folder | Carriage::Sftp => self.drop_file(id, body).await?,
         }
         link.state.current().counts.sent += items;
         Ok(())
@@ -56,6 +55,29 @@ impl<'a> Outlet<'a> {
             200..300 => Ok(()),
             status => Err(Fault::Status { status, retry_after: reply.retry_after }),
         }
+    }
+
+    async fn drop_file(&mut self, id: &str, body: &[u8]) -> Result<(), Fault> {
+        let link = self.link;
+        let folder = match self.folder.take().filter(Folder::is_open) {
+            Some(folder) => folder,
+            None => link.folder().await?,
+        };
+        let name = format!("{id}.{}", link.format.extension());
+        folder.send(&name, body, link.gateway.stamp()).await?;
+        self.folder = Some(folder);
+        Ok(())
+    }
+
+    async fn transfer(&mut self, id: &str, body: &[u8]) -> Result<(), Fault> {
+        let link = self.link;
+        let mut outbox = match self.outbox.take().filter(|outbox| outbox.is_connected()) {
+            Some(outbox) => outbox,
+            None => Box::new(Outbox::open(link, &link.declaration.routing_key).await?),
+        };
+        outbox.send(id, Some(link.format.content_type()), body).await?;
+        self.outbox = Some(outbox);
+        Ok(())
     }
 
     async fn publish(&mut self, id: &str, body: &[u8]) -> Result<(), Fault> {

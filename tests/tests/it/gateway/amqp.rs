@@ -84,3 +84,44 @@ fn quorum_queues_lose_neither_a_rejected_message_nor_one_near_the_delivery_limit
     gateway.stop();
     assert!(broker.drain("quorum-in").is_empty());
 }
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn amqp_1_0_takes_data_and_strings_keeps_what_it_rejects_and_survives_kills_in_mid_flow() {
+    const TOTAL: usize = 600;
+    let site = Site::start(1);
+    let mut broker = Broker::start(&site);
+    let queues =
+        |broker: &Broker, name: &str| v1::Interface { transport: "amqp-1.0".into(), ..queues(&site, broker, name) };
+    site.declare(v1::Interface { outbound: Vec::new(), ..queues(&broker, "sender") });
+    site.declare(queues(&broker, "reader"));
+    let messages: Vec<_> = (0..TOTAL).map(|number| message(number..number + 1)).collect();
+
+    broker.publish("sender-in", &messages[..TOTAL / 2]);
+    let first = site.gateway_with_lease(6);
+    first.wait_metric("sender", "received_total", 20..);
+    drop(first);
+    // Strings of up to 4 GiB, as JMS sends text.
+    let string = |text: &String| [&[0xb1_u8][..], &(text.len() as u32).to_be_bytes()[..], text.as_bytes()].concat();
+    broker.publish_values("sender-in", &Vec::from_iter(messages[TOTAL / 2..].iter().map(string)));
+    let second = site.gateway_with_lease(6);
+    second.wait_metric("sender", "received_total", 20..);
+    broker.kill();
+    second.wait_metric("sender", "failing", 1..);
+    broker.restart();
+    let sent = collect(&broker, "reader-out", |sent| references(sent).len() >= TOTAL);
+    assert_eq!(stored_once(&site, TOTAL), references(&sent));
+
+    site.declare(carrier(queues(&broker, "airline")));
+    broker.publish("airline-in", &[FLIGHT.into()]);
+    collect(&broker, "airline-out", |sent| count(sent, BOARD) >= 2);
+    let integer = [0x54_u8, 7];
+    broker.publish_values("sender-in", &[integer.to_vec()]);
+    broker.publish("sender-in", &["x".repeat(TOO_LARGE), LOOKOUT.into()]);
+    collect(&broker, "airline-out", |sent| count(sent, REVIEW) > 0);
+    let rejected = broker.drain("sender-in.rejected");
+    assert!(rejected.len() == 2 && rejected[0].ends_with(&integer) && rejected[1].len() == TOO_LARGE);
+    assert_eq!(dead_letters(&site, "sender").len(), 2);
+    second.stop();
+    assert!(broker.drain("sender-in").is_empty());
+}

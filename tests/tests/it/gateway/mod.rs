@@ -3,8 +3,10 @@
 mod amqp;
 mod folders;
 mod https;
+mod mail;
 mod notices;
 mod outage;
+mod sftp;
 mod takeover;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,7 @@
 //! `notice`: notifications about lookouts that you or your staff created.
 
 pub mod forward;
+pub(crate) mod mail;
 
 use cli_base::error::CliError;
 use client::{Client, v1};

@@ -96,6 +96,11 @@ impl Hit {
         !self.advisory && self.confirmation != "denied"
     }
 
+    /// A criminal history is no warrant, so nobody confirms it.
+    fn awaits_confirmation(&self) -> bool {
+        self.refers() && self.confirmation == "unconfirmed" && self.category != "criminal-history"
+    }
+
     fn to_text(&self) -> String {
         let Self { reference, category, name, birth_date, summary, agency, .. } = self;
         let who = if self.traveller == 0 { "the vehicle".into() } else { format!("traveller {}", self.traveller) };
@@ -112,9 +117,11 @@ impl Hit {
         let holder = if agency.is_empty() { String::new() } else { format!(", held by {agency}") };
         let remarks = self.remarks.as_deref().unwrap_or_default();
         let answer = self.answered_by.as_ref().map(|by| format!("Answered by {by}. {remarks}")).unwrap_or_default();
+        // A rap sheet has lines, whose indentation is its structure.
+        let line = |line: &str| wrapped(5 + line.bytes().take_while(|it| *it == b' ').take(24).count(), line);
         let details: [&str; 4] = [safety, summary, &format!("Record {reference}{holder}"), &answer];
         wrapped(3, &format!("{state} on {who}: {category} {name} {birth_date}"))
-            + &details.map(|it| wrapped(5, it)).concat()
+            + &details.into_iter().flat_map(str::lines).map(line).collect::<String>()
     }
 }
 
@@ -180,7 +187,7 @@ impl Federated {
     pub fn footer(&self) -> String {
         let gaps: String = self.unchecked.iter().map(|gap| wrapped(0, &format!("Not checked: {gap}"))).collect();
         match &self.id {
-            Some(id) if self.hits().any(|it| it.refers() && it.confirmation == "unconfirmed") => {
+            Some(id) if self.hits().any(|it| it.awaits_confirmation()) => {
                 format!(
                     "{gaps}Before you act on a hit, have it confirmed:\nportcullis partner confirm {id} PARTNER RECORD"
                 )

@@ -35,5 +35,6 @@ pub async fn ask(
     let secrets = Secrets::read(secrets, &declaration.name)?;
     let authorities = secrets.authorities.as_ref().map_or(authorities, |(path, _)| path.as_path());
     let endpoint = secrets.endpoint(&declaration.address, authorities)?;
-    Ok(federation::Partner::new(declaration, endpoint).answer(task).await.unwrap_or_default())
+    let partner = federation::Partner::new(declaration, endpoint).sending_as(secrets.nlets.clone());
+    Ok(partner.answer(task).await.unwrap_or_default())
 }

@@ -6,6 +6,9 @@ pub const HITS_MAX: usize = 50;
 pub const FIELD_BYTES_MAX: usize = 200;
 /// The maximum size of a summary or remarks.
 pub const TEXT_BYTES_MAX: usize = 1_000;
+/// The maximum size of a summary from a partner for criminal histories. Only such a summary may have several lines.
+#[doc(hidden)]
+pub const HISTORY_BYTES_MAX: usize = 64 * 1024;
 /// The maximum number of tasks that a gateway works on for one partner.
 pub const TASKS_MAX: usize = 512;
 /// The longest wait of one call.

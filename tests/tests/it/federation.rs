@@ -162,6 +162,58 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
     assert_eq!(screened[1]["federated"]["outcome"], "hit");
 }
 
+/// What a simulated Nlets switch replies to a message.
+fn nlets_reply(message: &str) -> String {
+    let field = |name: &str| message.split(&format!("{name}>")).nth(1).unwrap().split('<').next().unwrap();
+    let text = |text: &str| format!("<ResponseText>{text}</ResponseText>");
+    let key = field("MessageKeyCodeText");
+    let data = match key {
+        "RQ" if message.contains(">ABC1234<") => text("MKE/STOLEN VEHICLE ORI/TX0570000 OCA/26-42 NIC/V123456789"),
+        "RQ" if message.contains(">XYZ9876<") => text("FILE IS DOWN"),
+        "YQ" => text("CON/Y.NIC/V123456789"),
+        "IQ" => text("LEE,ANN SID/TX0123"),
+        "FQ" => {
+            let cycle =
+                |at| format!("<RapSheetCycle><Arrest><ChargeText>Theft {at}</ChargeText></Arrest></RapSheetCycle>");
+            format!("<RapSheet><RapSheetPerson/>{}</RapSheet>", (1..=40).map(cycle).collect::<String>())
+        }
+        _ => text("NO RECORD"),
+    };
+    format!(
+        "<NLETS><NLETSMessageHeader><MessageKeyCodeText>{}</MessageKeyCodeText>\
+         <OriginatingORIID>{:0<9}</OriginatingORIID><DestinationORIID>{}</DestinationORIID>\
+         <DocumentControlFieldText>{}</DocumentControlFieldText></NLETSMessageHeader>\
+         <NLETSResponseData>{data}</NLETSResponseData></NLETS>",
+        key.replace('Q', "R"),
+        field("DestinationORIID"),
+        field("OriginatingORIID"),
+        field("DocumentControlFieldText"),
+    )
+}
+
+#[test]
+fn a_lanes_plate_goes_through_nlets_xml_to_a_confirmed_hit_and_a_rap_sheet_is_shown_whole() {
+    let site = site();
+    let switch = site.partner(|request| (200, nlets_reply(std::str::from_utf8(&request.body).unwrap())));
+    for name in ["nlets", "iii"] {
+        site.trust(name, &switch);
+        site.secret(&format!("{name}.nlets"), "ori = TXCBP0001\nagency = CBP\nphone = 9565550100\nwarrants = TX\n");
+        declare(&site, name, "nlets-xml", &switch.url(), GENEROUS_MS);
+    }
+    let (_gateway, cli) = (gateway(&site, &["nlets", "iii"]), site.playground.cli());
+    let with_plate = |plate: &str| inspect(&cli, &["--name=Ann Lee", plate]);
+    assert_eq!(with_plate("--plate=TX:KLM4567")["advice"], "go");
+    assert_eq!(with_plate("--plate=TX:XYZ9876")["advice"], "ask-again");
+    let stolen = with_plate("--plate=TX:ABC1234");
+    let hit = &stolen["federated"]["partners"][0]["hits"][0];
+    assert_eq!([&stolen["advice"], &hit["category"], &hit["agency"]], ["refer", "stolen-vehicle", "TX0570000"]);
+    assert_eq!(confirmation(&cli, &stolen["federated"]), "confirmed");
+
+    let ask = ["partner", "ask", "--partner=iii", "--name=Ann Lee", "--purpose-code=C", "--reason=Case 17"];
+    let shown = cli.run(&[&ask[..], &["--output=text"]].concat()).ok().stdout;
+    assert!(shown.contains("Cycle 40 of 40\n") && shown.contains("  Charge: Theft 40\n"), "{shown}");
+}
+
 #[test]
 fn a_dead_partner_moves_the_metrics_of_the_node_and_the_gateway() {
     let site = site();

@@ -19,13 +19,15 @@ pub enum Failure {
     Unreadable(String),
     #[error("the partner's protocol has no such request")]
     Unsupported,
+    #[error("the gateway has no ORI: add the interface's .nlets file to its secrets")]
+    NoSender,
 }
 
 impl Failure {
     /// Whether the failure counts towards the circuit breaker. False if only this query was at fault: one user's input
     /// must not open the circuit for all users.
     pub fn is_outage(&self) -> bool {
-        !matches!(self, Self::Status(400 | 413 | 422) | Self::Unsupported)
+        !matches!(self, Self::Status(400 | 413 | 422) | Self::Unsupported | Self::NoSender)
     }
 }
 
@@ -55,12 +57,19 @@ pub fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
 
 /// Makes a text one line, and marks it if it is shortened.
 pub fn fit(text: &mut String, bytes_max: usize) {
-    const MARK: &str = " [cut]";
     *text = text.replace(|c: char| c.is_control() || model::base::printable::is_active(c), " ").trim().into();
-    if text.len() > bytes_max {
+    cut(text, bytes_max);
+}
+
+/// Shortens and marks a text that is too long, and returns whether it was.
+pub fn cut(text: &mut String, bytes_max: usize) -> bool {
+    const MARK: &str = " [cut]";
+    let is_long = text.len() > bytes_max;
+    if is_long {
         let end = (0..=bytes_max - MARK.len()).rev().find(|at| text.is_char_boundary(*at)).unwrap_or_default();
         text.replace_range(end.., MARK);
     }
+    is_long
 }
 
 pub fn checked() -> v1::PartnerAnswer {

@@ -6,6 +6,7 @@ mod breaker;
 mod cluster;
 mod faces;
 mod partner;
+mod switch;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,10 +35,11 @@ pub async fn serve(
     client: Client,
     declaration: v1::Interface,
     endpoint: Endpoint,
+    sender: Option<nlets::Sender>,
     state: Arc<State>,
     stop: CancellationToken,
 ) -> Result<(), ClientError> {
-    let partner = Arc::new(Partner::new(&declaration, endpoint));
+    let partner = Arc::new(Partner::new(&declaration, endpoint).sending_as(sender));
     if declaration.query.as_ref().is_some_and(|query| query.service == FACE) {
         return faces::serve(client, partner, state, stop).await;
     }

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::answer::Failure;
 use super::breaker::Breaker;
-use super::{adapter, cluster};
+use super::{adapter, cluster, switch};
 use crate::https::{Endpoint, HttpsError};
 
 /// The first and the longest pause before a pending confirmation is asked for again.
@@ -20,6 +20,8 @@ const PAUSES: (Duration, Duration) = (Duration::from_millis(500), Duration::from
 pub struct Partner {
     pub name: String,
     pub agency: String,
+    /// Who sends Nlets messages.
+    pub sender: Option<nlets::Sender>,
     settings: v1::InterfaceQuery,
     endpoint: Endpoint,
     breaker: Mutex<Breaker>,
@@ -31,10 +33,19 @@ impl Partner {
         Self {
             name,
             agency,
+            sender: None,
             settings: declaration.query.clone().unwrap_or_default(),
             endpoint,
             breaker: Mutex::default(),
         }
+    }
+
+    pub fn sending_as(self, sender: Option<nlets::Sender>) -> Self {
+        Self { sender, ..self }
+    }
+
+    pub fn service(&self) -> &str {
+        &self.settings.service
     }
 
     /// None if a confirmation expired without an answer.
@@ -83,6 +94,7 @@ impl Partner {
         let end = Instant::now() + Duration::from_millis(self.settings.deadline_ms.into());
         let answer = match self.settings.protocol.as_str() {
             "portcullis" => cluster::ask(self, task, end).await,
+            "nlets-xml" => switch::ask(self, task, end).await,
             "adapter" => {
                 let reply = self.post(&format!("/{}", task.kind), &adapter::request(task), end).await;
                 reply.and_then(|body| adapter::read(task, &body))
@@ -95,9 +107,13 @@ impl Partner {
     }
 
     pub async fn post(&self, path: &str, body: &Value, end: Instant) -> Result<Bytes, Failure> {
+        self.send(path, "application/json", body.to_string().into_bytes(), end).await
+    }
+
+    pub async fn send(&self, path: &str, media_type: &str, body: Vec<u8>, end: Instant) -> Result<Bytes, Failure> {
         let within = end.checked_duration_since(Instant::now()).ok_or(Failure::Timeout)?;
-        let headers = [("content-type", "application/json")];
-        match self.endpoint.post(path, &headers, body.to_string().into_bytes(), within).await {
+        let headers = [("content-type", media_type)];
+        match self.endpoint.post(path, &headers, body, within).await {
             Ok(reply) if reply.status == 200 => Ok(reply.body),
             Ok(reply) => Err(Failure::Status(reply.status)),
             Err(HttpsError::Timeout) => Err(Failure::Timeout),

@@ -53,6 +53,7 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .post("/lane/partners", &[NcicQuery], update)
         .post("/search/partners", &[NcicQuery], update)
+        .post("/search/partners/history", &[NcicQuery], history)
         .get("/search/partners", &[NcicQuery], show)
         .post("/accounts/{user}/verify", &[StandingRecord], verify)
 }
@@ -100,6 +101,16 @@ pub fn beside_search(
 async fn show(cx: Cx) -> Reply {
     let mut state = State { id: cx.form().get("id").into(), ..State::default() };
     cx.page(PAGE, read(&cx, &mut state, None).await?)
+}
+
+/// The form that asks for the criminal history of a case's traveller. Nothing is sent yet.
+async fn history(cx: Cx) -> Reply {
+    let [name, birth_date] = ["name", "birth_date"].map(|field| cx.form().get(field).to_owned());
+    let person = v1::Traveller { name, birth_date, ..Default::default() };
+    let request = Some(v1::AskPartnersRequest { travellers: vec![person.clone()], ..Default::default() });
+    let state = cx.seal(SEALED_AS, &State { request, ..State::default() })?;
+    let query_id = cx.portal.settings.client.new_request_id();
+    cx.page("partners/history.html", json!({ "person": person, "state": state, "query_id": query_id }))
 }
 
 async fn update(cx: Cx) -> Reply {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::access::interface::QueryService;
 use model::base::error::Invalid;
 use model::base::time::UnixMillis;
 use model::records::lookout::{bounded, text};
@@ -15,7 +16,7 @@ use node_core::services::partners::stored::{Confirmation, TaskId, answer_key, co
 use node_core::services::requests::request_id;
 use node_core::services::writing::handlers::Reply;
 use prost::Message;
-use proto::federation::{FIELD_BYTES_MAX, HITS_MAX, TASKS_MAX, TEXT_BYTES_MAX, kind, status};
+use proto::federation::{FIELD_BYTES_MAX, HISTORY_BYTES_MAX, HITS_MAX, TASKS_MAX, TEXT_BYTES_MAX, kind, status};
 use proto::v1 as message;
 use tokio::time::Instant;
 
@@ -30,7 +31,7 @@ fn check_text(field: &str, value: &str, bytes_max: usize) -> Result<(), Invalid>
     if value.is_empty() { Ok(()) } else { text(field, value, bytes_max, true) }
 }
 
-fn check_hit(hit: &message::PartnerHit, subjects: usize) -> Result<(), Invalid> {
+fn check_hit(hit: &message::PartnerHit, subjects: usize, is_history: bool) -> Result<(), Invalid> {
     let message::PartnerHit { subject, reference, category, name, birth_date, summary, agency, .. } = hit;
     if *subject as usize >= subjects {
         return Err(Invalid::new("subject", "is not a subject of the task".into()));
@@ -39,17 +40,26 @@ fn check_hit(hit: &message::PartnerHit, subjects: usize) -> Result<(), Invalid> 
     [("reference", reference), ("category", category), ("name", name), ("birth_date", birth_date), ("agency", agency)]
         .into_iter()
         .try_for_each(|(field, value)| check_text(field, value, FIELD_BYTES_MAX))?;
-    check_text("summary", summary, TEXT_BYTES_MAX)
+    // No lane asks for criminal histories, so a long summary never reaches a case.
+    if is_history && !summary.is_empty() && summary.len() <= HISTORY_BYTES_MAX {
+        return text("summary", summary, HISTORY_BYTES_MAX, false);
+    }
+    check_text("summary", summary, if is_history { HISTORY_BYTES_MAX } else { TEXT_BYTES_MAX })
 }
 
-fn check_answer(answer: &message::PartnerAnswer, subjects: usize, now: UnixMillis) -> Result<(), Invalid> {
+fn check_answer(
+    answer: &message::PartnerAnswer,
+    subjects: usize,
+    is_history: bool,
+    now: UnixMillis,
+) -> Result<(), Invalid> {
     if !status::REPORTED.contains(&answer.status.as_str()) {
         return Err(Invalid::new("status", format!("must be one of {}", status::REPORTED.join(", "))));
     }
     check_text("detail", &answer.detail, TEXT_BYTES_MAX)?;
     bounded("hits", answer.hits.len(), HITS_MAX)?;
     for (at, hit) in answer.hits.iter().enumerate() {
-        check_hit(hit, subjects).map_err(|error| error.within(&format!("hits[{at}]")))?;
+        check_hit(hit, subjects, is_history).map_err(|error| error.within(&format!("hits[{at}]")))?;
     }
     if let Some(confirmation) = &answer.confirmation {
         check_text("confirmation.by", &confirmation.by, FIELD_BYTES_MAX)?;
@@ -114,7 +124,9 @@ impl FederationService {
         request: message::AnswerPartnerTaskRequest,
     ) -> Reply<message::ChangeResponse> {
         let (call_id, name) = (request_id(&request.request_id)?, &request.interface);
-        self.links.interface_link(admitted, name).await?;
+        let link = self.links.interface_link(admitted, name).await?;
+        let is_history = link.declaration.query.as_ref().is_some_and(|it| it.service == QueryService::Iii);
+        drop(link);
         let task =
             TaskId::parse(&request.task).ok_or_else(|| Invalid::new("task", "is not the ID of a task".into()))?;
         let answer = request.answer.as_ref().ok_or_else(|| Invalid::new("answer", "is missing".into()))?;
@@ -125,7 +137,7 @@ impl FederationService {
         if !recipients.any(|it| it.partner == *name && PartnerStatus::of(&it.status) == PartnerStatus::Pending) {
             return Err(no_query());
         }
-        check_answer(answer, answers.query.subjects.len(), admitted.at)?;
+        check_answer(answer, answers.query.subjects.len(), is_history, admitted.at)?;
         let (mut batch, expires) = (Batch::default(), Some(UnixMillis(answers.query.expires_ms)));
         if let Some(hit) = task.hit {
             let entry = answers.entry(&confirmation_key(name, hit)).ok_or_else(no_query)?;

@@ -6,11 +6,12 @@ use crate::message::{BYTES_MAX, Header};
 use crate::query::Query;
 use crate::rap_sheet;
 use crate::reply::{self, nics};
+use crate::sender::Sender;
 use crate::text::{content, descendants, field, words};
 
 /// Says how a reply or a bare rap sheet would be read, or why it would not count as checked. The reply is taken to be
 /// about the query that its header and its fields name.
-pub fn check_sample(sample: &[u8]) -> Result<String, Error> {
+pub fn check_sample(sender: &Sender, sample: &[u8]) -> Result<String, Error> {
     let root = xml::parse(sample, BYTES_MAX)?;
     if root.name != "NLETS" && !rap_sheet::find(&root).is_empty() {
         return Ok("a rap sheet".into());
@@ -32,15 +33,9 @@ pub fn check_sample(sample: &[u8]) -> Result<String, Error> {
     for number in descendants(data).into_iter().filter_map(|it| it.value("IdentificationID")).take(16) {
         echoes.extend(["LIC", "VIN", "OLN"].map(|code| vec![code.to_string(), words(&number).concat()]));
     }
-    // The operator's settings are not known, so any status passes.
-    let statuses = descendants(data).into_iter().filter(|it| it.name.contains("Status")).filter_map(xml::Node::line);
-    let statuses = Vec::from_iter(statuses.map(|it| it.to_uppercase()));
-    let reading = reply::read(&Query { header, subject: 0, echoes, xml: String::new() }, &root, &statuses)?;
+    let reading = reply::read(&Query { header, subject: 0, echoes, xml: String::new() }, &root, &sender.valid)?;
     match (reading.doubt, reading.records.first()) {
         (Some(doubt), _) => Err(doubt),
-        (None, Some(record)) if record.category.is_advisory() => {
-            Ok(format!("a {} that is in order, if `valid-status` lists its status", record.category.code()))
-        }
         (None, Some(record)) => Ok(format!("a record of the category {}", record.category.code())),
         (None, None) => Ok("no record".into()),
     }

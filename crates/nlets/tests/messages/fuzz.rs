@@ -45,7 +45,7 @@ fn fuzz_clear_needs_a_no_record_answer_to_every_message() {
         let answer = run(&sender, subjects, purpose().filter(|_| *is_history), |query| {
             let (choice, script) = &scripts[exchanged.len() % 2];
             let bytes = mutated(&reply(query, &data[usize::from(*choice) % data.len()]), script);
-            let _ = check_sample(&bytes);
+            let _ = check_sample(&sender, &bytes);
             exchanged.push((query.to_string(), bytes.clone()));
             bytes
         });

@@ -211,10 +211,13 @@ fn ordinary_variants_give_the_same_rap_sheet() {
 #[test]
 fn samples_and_settings_are_explained() {
     let query = Inquiry::new(&sender(""), "query-1", &[car()], None).unsent().remove(0);
-    let check = |data: &str| check_sample(reply(query.xml(), data).as_bytes()).unwrap_or_else(|it| it.to_string());
+    let check = |data: &str| {
+        check_sample(&sender("valid-status=valid"), reply(query.xml(), data).as_bytes())
+            .unwrap_or_else(|it| it.to_string())
+    };
     assert_eq!(check(&text("NO RECORD LIC/ZZ9")), "no record");
     assert_eq!(check(&text(STOLEN)), "a record of the category stolen-vehicle");
-    assert_eq!(check(REGISTERED), "a vehicle-registration that is in order, if `valid-status` lists its status");
+    assert_eq!(check(REGISTERED), "a record of the category vehicle-registration");
     assert_eq!(check(&text("?")), "the reply is not understood: read it");
     for (settings, fault) in [("", "ori is missing"), ("ori = TX", "ori must be"), ("# a\nori=1\nORI=2", "line 3")] {
         assert!(Sender::parse(settings).is_err_and(|it| it.to_string().starts_with(fault)), "{fault}");

@@ -1,5 +1,7 @@
 //! Checks items as a node does, except against its records, reference tables and agreements.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use model::access::interface::{BODY_BYTES_MAX, Declaration, ItemKind};
 use model::base::error::Invalid;
 use model::base::ids::{PortId, UserId};
@@ -11,6 +13,7 @@ use proto::convert::subjects::Writer;
 use proto::items::{Operation, classify, document, lookout, read, subject};
 use proto::v1;
 use proto::v1::case_details::Of;
+use serde_json::{Map, Value};
 
 use super::{Flaw, Report, manifests};
 use crate::format::Decoded;
@@ -29,7 +32,7 @@ pub(super) fn check(report: &mut Report, declaration: &Declaration, decoded: Dec
     }
 }
 
-/// Fails if the item would be refused. Otherwise returns why travellers of a manifest would not be fully checked.
+/// Fails if the item would be refused. Otherwise returns the faults of its photograph or its travellers.
 fn problems(declaration: &Declaration, mut item: v1::InterfaceItem, now: UnixMillis) -> Result<Vec<Invalid>, Invalid> {
     if item.encoded_len() > BODY_BYTES_MAX {
         return Err(Invalid::new("data", format!("is larger than {} KiB", BODY_BYTES_MAX >> 10)));
@@ -38,6 +41,8 @@ fn problems(declaration: &Declaration, mut item: v1::InterfaceItem, now: UnixMil
     if Operation::of(&item) == Operation::Delete {
         return Ok(Vec::new());
     }
+    let has_bad_photograph = take_photograph(kind, &mut item.data)
+        .is_some_and(|it| it.as_str().is_none_or(|text| STANDARD.decode(text).is_err()));
     let (name, data, user) = (kind.message(), item.data.as_str(), UserId::new("sample")?);
     let content = match kind {
         ItemKind::Lookout => lookout(read(name, data)?).map(drop),
@@ -58,7 +63,16 @@ fn problems(declaration: &Declaration, mut item: v1::InterfaceItem, now: UnixMil
             return Ok(each.collect());
         }
     };
-    content.map(|()| Vec::new()).map_err(|error| error.within("data"))
+    content.map_err(|error| error.within("data"))?;
+    Ok(Vec::from_iter(has_bad_photograph.then(|| Invalid::new("data.photograph", "is not Base64".into()))))
+}
+
+/// Removes the one field of `data` that is not part of the record's message.
+fn take_photograph(kind: ItemKind, data: &mut String) -> Option<Value> {
+    let mut fields: Map<String, Value> = serde_json::from_str(data).ok()?;
+    let photograph = fields.remove("photograph").filter(|_| matches!(kind, ItemKind::Lookout | ItemKind::Subject))?;
+    *data = Value::Object(fields).to_string();
+    Some(photograph)
 }
 
 fn missing(field: &str) -> Invalid {

@@ -45,6 +45,17 @@ fn each_bad_item_is_named_in_the_order_of_its_rows() {
 }
 
 #[test]
+fn a_photograph_is_allowed_beside_the_record() {
+    let with = |photograph: &str| {
+        let mut data = lookout();
+        data["photograph"] = photograph.into();
+        json!({"reference": "a", "data": data})
+    };
+    let items = json!([with("/9j/"), with("not base 64")]).to_string();
+    assert_eq!(places(&checked(&interface("json", &["lookout"]), items)), ["2 data.photograph"]);
+}
+
+#[test]
 fn a_table_and_an_exchange_are_checked_like_json() {
     let table = "reference,data.at,data.port,data.plate,data.disposition\n\
                  a,2030-03-01T10:00:00Z,2504,7ABC123,admitted\n\

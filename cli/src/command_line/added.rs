@@ -27,6 +27,7 @@ pub(super) fn all() -> Vec<Addition> {
         top_level(commands::trust::run),
         under("document", "check", commands::trust::verify::run),
         under("document", "import", commands::records::authorisation::run),
+        under("retention", "purge", commands::records::retention::handover::run),
         under("user", "", commands::accounts::invite::run),
         under("role", "list", commands::accounts::built_in_roles::run),
         under("source", "list", commands::records::source::official::run),

@@ -30,6 +30,7 @@ mod feeds;
 mod forward;
 mod governance;
 mod growth;
+mod handovers;
 mod images;
 mod import;
 mod inquiries;

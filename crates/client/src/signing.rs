@@ -14,7 +14,7 @@ use proto::convert::people::{
     account_from, agency, agency_from, agreement, agreement_step, agreement_terms_from, change_from, functions,
     memorandum, memorandum_step, memorandum_terms_from, role, text_digest, user,
 };
-use proto::convert::retention::{key_order, purge_order, term_order};
+use proto::convert::retention::{handover_order, key_order, purge_order, term_order};
 use proto::v1;
 use sha2::{Digest, Sha256};
 
@@ -149,6 +149,7 @@ signable! {
     SetTermRequest(it) => Act::retention(&term_order(it)?);
     StartPurgeRequest(it) => Act::retention(&purge_order(it)?);
     DestroyKeyRequest(it) => Act::retention(&key_order(it));
+    DeleteHandoverRequest(it) => if it.withdraw { None } else { Act::retention(&handover_order(it)?) };
     StopPurgeRequest(_it) => None;
     ChangeLegalHoldRequest(_it) => None;
     PutJobPartRequest(_it) => None;

@@ -3,7 +3,7 @@
 
 use proto::v1::{Interface, InterfaceItem};
 
-use crate::format::{Decoded, Format, FormatError};
+use crate::format::{Decoded, Format, FormatError, nist_itl};
 
 /// How the messages of an interface are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -79,16 +79,16 @@ impl Wire {
         match self {
             Self::Items(format) => format.encode(interface, items),
             Self::Enoad | Self::Eapis => Err(manifests_only()),
-            Self::NistItl => Err(FormatError::Unreadable("nist-itl is not filled in yet".into())),
+            Self::NistItl => nist_itl::encode(interface, items),
         }
     }
 
-    /// Reads a message of items. Types and the content of `data` are checked by the node.
-    pub fn decode(self, message: &[u8]) -> Result<Decoded, FormatError> {
+    /// Reads a message for an interface with these inbound types. Types and the content of `data` are checked by the node.
+    pub fn decode(self, inbound: &[String], message: &[u8]) -> Result<Decoded, FormatError> {
         match self {
             Self::Items(format) => format.decode(message),
             Self::Enoad | Self::Eapis => Err(manifests_only()),
-            Self::NistItl => Err(FormatError::Unreadable("nist-itl is not filled in yet".into())),
+            Self::NistItl => nist_itl::decode(inbound, message),
         }
     }
 }

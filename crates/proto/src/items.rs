@@ -78,6 +78,25 @@ pub fn classify(declaration: &Declaration, item: &mut v1::InterfaceItem) -> Resu
     Ok((data_type, kind))
 }
 
+/// The field of an item's data that holds a photograph in Base64. It is no field of the record's message (decision 165).
+pub const PHOTOGRAPH: &str = "photograph";
+
+/// Whether items of a kind can have a [`PHOTOGRAPH`].
+pub fn has_photograph(kind: ItemKind) -> bool {
+    matches!(kind, ItemKind::Lookout | ItemKind::Subject)
+}
+
+/// Removes the [`PHOTOGRAPH`] from an item's data, and returns it.
+pub fn take_photograph(kind: ItemKind, data: &mut String) -> Option<Value> {
+    if !has_photograph(kind) || !data.contains(PHOTOGRAPH) {
+        return None;
+    }
+    let mut fields: Map<String, Value> = serde_json::from_str(data).ok()?;
+    let photograph = fields.remove(PHOTOGRAPH)?;
+    *data = Value::Object(fields).to_string();
+    Some(photograph)
+}
+
 /// Reads a message. An unknown field is an error, and no error quotes a value.
 pub fn read<T: Message + Default>(name: &str, text: &str) -> Result<T, Invalid> {
     T::decode(read_encoded(name, text)?.as_slice()).map_err(|_| Invalid::new("data", format!("is not a {name}")))

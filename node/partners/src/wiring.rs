@@ -63,6 +63,8 @@ impl Services {
             vetting: vetting.clone(),
         });
         let feeds = Arc::new(FeedService {
+            entries: parts.entries.clone(),
+            images: core.images.clone(),
             gate: parts.gate.clone(),
             admission: parts.admission.clone(),
             groups: parts.groups.clone(),
@@ -92,6 +94,7 @@ impl Services {
             links: core.links.clone(),
             case_writer: core.case_writer.clone(),
             dispositions: core.dispositions.clone(),
+            images: core.images.clone(),
             manifest_service: manifest_service.clone(),
             feeds: feeds.clone(),
         });

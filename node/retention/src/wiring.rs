@@ -20,6 +20,7 @@ impl Services {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
             records: parts.records.clone(),
+            store: parts.store.clone(),
             entries: parts.entries.clone(),
             work: parts.work,
             shards: core.shards.clone(),

@@ -54,6 +54,7 @@ impl Services {
             finding_queue: core.audit.finding_queue_server(),
             flights: partners.manifest_service.flights_server(),
             founding: accounts.sessions.founding_server(),
+            handovers: retention.retention.handovers_server(),
             images: core.images.images_server(),
             imports: records.imports.imports_server(),
             inquiries: records.inquiries.inquiries_server(),

@@ -20,7 +20,7 @@ use sha2::{Digest, Sha256};
 
 use crate::context::Globals;
 
-const RECORDS: &str = "records.ndjson";
+pub(super) const RECORDS: &str = "records.ndjson";
 const STATE: &str = "handover.json";
 
 /// Flags of `handover`.
@@ -43,7 +43,8 @@ pub struct Args {
 
 const HELP: &str = r#"Example, with the context of a system that the agreement names:
   portcullis record handover seacats --agreement isa-archive --owner CBP --out seacats
-Run it again to continue after an interruption, or to verify a finished handover. It deletes nothing in the cluster.
+Run it again to continue after an interruption, or to verify a finished handover. It deletes nothing in the cluster;
+`record retention delete-handover` does that afterwards.
 JSON: {"owner","as_of","records":{KIND:N},"versions","left_out":{REASON:N},"notes","digest"}."#;
 
 /// The content of `handover.json`.
@@ -127,11 +128,24 @@ pub async fn run(globals: &Globals, Args { dataset, agreement, owner, out }: Arg
             }
         }
     };
-    if digest(&records).map_err(failed)? != summary.digest {
+    verify(&records, &summary)?;
+    globals.output.show(&summary, |summary| text(summary, &records))
+}
+
+fn verify(records: &Path, summary: &Summary) -> Result<(), CliError> {
+    if digest(records).map_err(|error| CliError::path(records, error))? != summary.digest {
         let reason = format!("{} does not match its digest; start again in another directory", records.display());
         return Err(CliError::Verification(reason));
     }
-    globals.output.show(&summary, |summary| text(summary, &records))
+    Ok(())
+}
+
+/// The digest of the finished handover in a directory, if its records still match it.
+pub(super) fn verified_digest(directory: &Path) -> Result<String, CliError> {
+    let unfinished = || CliError::Verification(format!("the handover in {} is not finished", directory.display()));
+    let summary = read_json::<State>(&directory.join(STATE))?.summary.ok_or_else(unfinished)?;
+    verify(&directory.join(RECORDS), &summary)?;
+    Ok(summary.digest)
 }
 
 fn digest(path: &Path) -> io::Result<String> {

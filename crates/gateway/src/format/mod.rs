@@ -6,6 +6,7 @@ mod format_test;
 mod item;
 mod json;
 mod niem;
+pub(crate) mod nist_itl;
 mod paths;
 mod paxlst;
 

@@ -72,8 +72,8 @@ impl<'a> Intake<'a> {
                 Wire::Items(_) | Wire::NistItl => self.manifest(body).await,
             };
         }
-        let (format, bytes) = (self.link.format, body.clone());
-        match blocking(move || format.decode(&bytes)).await? {
+        let (format, inbound, bytes) = (self.link.format, self.link.declaration.inbound.clone(), body.clone());
+        match blocking(move || format.decode(&inbound, &bytes)).await? {
             Ok(decoded) => {
                 for row in decoded.rejected {
                     self.store_dead_letter(row.reason, &row.payload).await?;

@@ -10,10 +10,9 @@ use model::records::record::Stamp;
 use prost::Message;
 use proto::convert::cases::{details_from, people_from};
 use proto::convert::subjects::Writer;
-use proto::items::{Operation, classify, document, lookout, read, subject};
+use proto::items::{Operation, classify, document, lookout, read, subject, take_photograph};
 use proto::v1;
 use proto::v1::case_details::Of;
-use serde_json::{Map, Value};
 
 use super::{Flaw, Report, manifests};
 use crate::format::Decoded;
@@ -65,14 +64,6 @@ fn problems(declaration: &Declaration, mut item: v1::InterfaceItem, now: UnixMil
     };
     content.map_err(|error| error.within("data"))?;
     Ok(Vec::from_iter(has_bad_photograph.then(|| Invalid::new("data.photograph", "is not Base64".into()))))
-}
-
-/// Removes the one field of `data` that is not part of the record's message.
-fn take_photograph(kind: ItemKind, data: &mut String) -> Option<Value> {
-    let mut fields: Map<String, Value> = serde_json::from_str(data).ok()?;
-    let photograph = fields.remove("photograph").filter(|_| matches!(kind, ItemKind::Lookout | ItemKind::Subject))?;
-    *data = Value::Object(fields).to_string();
-    Some(photograph)
 }
 
 fn missing(field: &str) -> Invalid {

@@ -77,7 +77,7 @@ pub fn check(interface: &v1::Interface, message: &[u8], now: UnixMillis) -> Resu
         Wire::Items(Format::Edifact) => manifests::check_edifact(&mut report, message),
         Wire::Enoad => manifests::check_notice(&mut report, Kind::Enoad, message, now),
         Wire::Eapis => manifests::check_notice(&mut report, Kind::Eapis, message, now),
-        wire @ (Wire::Items(_) | Wire::NistItl) => match wire.decode(message) {
+        wire @ (Wire::Items(_) | Wire::NistItl) => match wire.decode(&interface.inbound, message) {
             Ok(decoded) => items::check(&mut report, &declaration, decoded, now),
             Err(error) => report.faults.push(Flaw::of_file(error)),
         },

@@ -181,6 +181,10 @@ features! {
         ScreeningProfile,
         /// The table of entry rules, which a new cluster has switched on.
         EntryRules,
+        /// The records of a handover can be purged.
+        HandoverDeletion,
+        /// Interfaces receive the photographs of lookouts and subject records.
+        InterfacePhotographs,
         /// Sign-in with a passkey.
         Passkeys,
         /// A lane shows earlier forgeries, and stays that ran out before a later arrival.

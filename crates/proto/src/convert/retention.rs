@@ -20,3 +20,10 @@ pub fn purge_order(it: &v1::StartPurgeRequest) -> Result<Order, Invalid> {
 pub fn key_order(it: &v1::DestroyKeyRequest) -> Order {
     if it.withdraw { Order::KeepKey(it.key) } else { Order::DestroyKey(it.key) }
 }
+
+/// The order that the second person signs to delete the records of a handover.
+#[doc(hidden)]
+pub fn handover_order(request: &v1::DeleteHandoverRequest) -> Result<Order, Invalid> {
+    let on = PurgeScope::read(&request.on, &[])?.on;
+    Ok(Order::StartPurge((request.schedule_version, PurgeScope::of_handover(on))))
+}

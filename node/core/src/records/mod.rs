@@ -4,6 +4,8 @@ pub mod batches;
 pub mod changes;
 pub mod deadlines;
 pub mod entries;
+#[doc(hidden)]
+pub mod handover;
 pub mod lane_lists;
 pub mod lane_queries;
 pub(crate) mod local_copy;
@@ -13,6 +15,8 @@ pub mod notices;
 pub(crate) mod own_copy;
 pub mod paper_data;
 mod proposals;
+#[doc(hidden)]
+pub mod rights;
 pub mod sharded;
 pub(crate) mod stay_scan;
 pub mod store;

@@ -79,7 +79,7 @@ enum RetainedBy {
     Matter(Token),
 }
 
-type IsVisible<'a> = &'a (dyn Fn(&RecordHeader) -> bool + Sync);
+pub(super) type IsVisible<'a> = &'a (dyn Fn(&RecordHeader) -> bool + Sync);
 
 /// Reads all records groups, here or on other nodes. Its calls decrypt, so they belong in `Work::drive`.
 #[derive(Clone)]
@@ -251,6 +251,12 @@ impl Survey {
 }
 
 impl Records {
+    /// The tokens by which a record's attachments are found.
+    pub(crate) fn attachment_tokens(&self, parent: RecordId) -> [Token; 2] {
+        let ring = self.keys().ring();
+        [ring.pictured(parent), ring.noted(parent)]
+    }
+
     /// The record that an attachment belongs to, or the ends of a link.
     pub fn parents(&self, record: &StoredRecord) -> Result<Vec<RecordId>> {
         Ok(match record.header.kind {

@@ -75,6 +75,9 @@ queries! {
     });
     heavy SurveyLinks { ids: Vec<RecordId> } -> Vec<Vec<RecordId>> = |state, _|
         fill(ids, |id| LINKED.under(state.0, &(Slotted(*id),)).keys(PAGE_MAX, |key| key.1));
+    /// Requires feature level 15.
+    heavy SurveyAttachments { keys: Vec<(RecordId, Token)> } -> Vec<Vec<RecordId>> = |state, _|
+        fill(keys, |(_, token)| Ok(Vec::from_iter(state.with_token(*token, usize::MAX)?.into_iter().map(|it| it.1))));
     heavy SurveyCases { tokens: Vec<Token> } -> Vec<Vec<RecordId>> = |state, _|
         fill(tokens, |token| Ok(Vec::from_iter(state.timed(*token, None, PAGE_MAX)?.iter().map(|case| case.id))));
     heavy SurveyOrphans { pairs: Vec<(RecordId, RecordHeader)> } -> Vec<bool> = |state, _|
@@ -209,6 +212,18 @@ impl Survey {
     /// The links of records, or the ends of links.
     pub(super) async fn linked(&self, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, Vec<RecordId>>> {
         Ok(BTreeMap::from_iter(self.query_holders(distinct(ids), |ids| SurveyLinks { ids }).await?))
+    }
+
+    /// Pairs of a record and one of its attachments.
+    pub(super) async fn attachments(&self, ids: Vec<RecordId>) -> Result<Vec<(RecordId, RecordId)>> {
+        let (mut keys, mut pairs) = (Vec::new(), Vec::new());
+        for id in ids {
+            keys.extend(self.records.attachment_tokens(id).map(|token| (id, (id, token))));
+        }
+        for ((id, _), attachments) in self.query_holders(keys, |keys| SurveyAttachments { keys }).await? {
+            pairs.extend(attachments.into_iter().map(|attachment| (id, attachment)));
+        }
+        Ok(pairs)
     }
 
     /// For each token, the cases that it finds in all groups.

@@ -10,9 +10,13 @@ use model::base::codec::Stored;
 use model::base::error::Invalid;
 use model::base::ids::{AgencyId, AgreementId, Epoch, GroupId, RecordId, to_hex};
 use model::base::time::UnixMillis;
+use model::cluster::feature::Feature;
 use model::records::record::{Dataset, StoredRecord};
 use node_core::gate::Admitted;
 use node_core::records::changes::ChangeLog;
+use node_core::records::entries::{Batch, Expect, is_full};
+use node_core::records::handover::{Handover, KEPT_MS};
+use node_core::records::rights::Rights;
 use node_core::runtime::error::ApiError;
 use node_core::services::writing::handlers::Reply;
 use proto::v1;
@@ -23,7 +27,6 @@ use crate::feeds::FeedService;
 use crate::feeds::cursor::{open, seal, unknown};
 use crate::feeds::handover_lines::NOTES;
 use crate::feeds::page::{CHUNK, Page};
-use crate::feeds::scope::Rights;
 
 /// The cursor of a handover.
 #[derive(Serialize, Deserialize)]
@@ -126,14 +129,37 @@ impl FeedService {
             }
         };
         drop(turn);
-        let mut admitted = admitted.clone();
+        let (mut admitted, mut completed) = (admitted.clone(), None);
         if is_complete {
+            let (owner, rights, as_of) = (progress.owner.clone(), progress.rights.clone(), progress.as_of);
             let summary = body.summary.insert(progress.summary());
+            completed =
+                Some((summary.digest.clone(), Handover { epoch, dataset, owner, rights, as_of, requested: None }));
             admitted.terms.push(Term { field: "digest".into(), value: summary.digest.clone() });
         } else {
             body.cursor = seal(&self.records, &progress)?;
         }
-        self.release_outbound(&admitted, EventKind::Handover, page, body).await
+        let released = self.release_outbound(&admitted, EventKind::Handover, page, body).await?;
+        if let Some((digest, handover)) = completed {
+            Box::pin(self.remember_handover(&admitted, &digest, &handover)).await?;
+        }
+        Ok(released)
+    }
+
+    /// Stores what a deletion needs to know of a handover, once its digest is in the audit log.
+    async fn remember_handover(&self, admitted: &Admitted, digest: &str, handover: &Handover) -> Result<(), ApiError> {
+        if !self.groups.get(GroupId::Directory)?.machine().level().has(Feature::HandoverDeletion) {
+            return Ok(());
+        }
+        let mut batch = Batch::default();
+        batch.put_json(Handover::collection(), digest, Expect::Any, handover, Some(admitted.at.after(KEPT_MS)))?;
+        match self.entries.write(batch, None, admitted.left()?).await {
+            Err(error) if is_full(&error) => {
+                tracing::warn!(%error, "a handover was not remembered, so no deletion can follow it");
+                Ok(())
+            }
+            written => written.map(drop),
+        }
     }
 
     /// Adds the versions of a record that fit the page. Returns whether none is left.

@@ -9,6 +9,8 @@ use model::records::link::Link;
 use model::records::record::{RecordKind, StoredRecord};
 use model::records::subject::Discrepancy;
 use node_core::gate::Admitted;
+use node_core::records::handover::left_out_kind;
+use node_core::records::rights::Rights;
 use node_core::records::{RecordType, crypto_error};
 use node_core::runtime::error::ApiError;
 use node_core::runtime::topology::NO_PORT;
@@ -21,7 +23,6 @@ use proto::v1;
 use serde_json::Value;
 
 use crate::feeds::FeedService;
-use crate::feeds::scope::Rights;
 use crate::interfaces::json;
 use crate::interfaces::json::write;
 
@@ -40,9 +41,7 @@ impl FeedService {
         record: &StoredRecord,
     ) -> Result<Option<&'static str>, ApiError> {
         Ok(match record.header.kind {
-            RecordKind::EnhancedDocument => Some("enhanced-document"),
-            RecordKind::Redress => Some("redress"),
-            RecordKind::Flight => Some("flight-summary"),
+            kind if left_out_kind(kind).is_some() => left_out_kind(kind),
             _ if !rights.cover(&record.header) => Some("restricted"),
             RecordKind::Link => {
                 for end in self.records.decrypt_as::<Link>(record)?.ends() {

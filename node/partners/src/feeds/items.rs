@@ -12,7 +12,7 @@ use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord
 use node_core::records::changes::Changes;
 use node_core::runtime::error::ApiError;
 use node_core::services::partners::link::Link;
-use proto::items::Operation;
+use proto::items::{Operation, PHOTOGRAPH, has_photograph};
 use proto::v1;
 
 use crate::feeds::FeedService;
@@ -20,6 +20,7 @@ use crate::feeds::cursor::item_version;
 use crate::feeds::fields::keep;
 use crate::feeds::page::Page;
 use crate::feeds::scope::Scope;
+use crate::interfaces::photograph;
 
 /// A record's state as a partner sees it. Versions that differ only in fields that are not sent have the same revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -108,6 +109,9 @@ impl<'a> Items<'a> {
     /// corrected or removed in the meantime is never sent.
     pub async fn add_change(&mut self, change: &LoggedChange, log: &mut Changes) -> Result<(), ApiError> {
         let LoggedChange { id, kind, version, at, .. } = *change;
+        if kind == RecordKind::Image && self.sends_photographs() {
+            return Box::pin(self.add_image_change(change, log)).await;
+        }
         if !self.scopes().any(|scope| scope.concerns(kind)) {
             return Ok(());
         }
@@ -137,6 +141,24 @@ impl<'a> Items<'a> {
             _ => {}
         }
         Ok(())
+    }
+
+    fn sends_photographs(&self) -> bool {
+        self.link.declaration.fields.contains(PHOTOGRAPH)
+    }
+
+    /// Sends a record again after one of its images has changed, because the record's own version stays the same.
+    async fn add_image_change(&mut self, change: &LoggedChange, log: &mut Changes) -> Result<(), ApiError> {
+        let Some(image) = log.newest(change).await? else { return Ok(()) };
+        let Some(parent) = self.service.records.parents(&image)?.pop() else { return Ok(()) };
+        let Some(record) = self.service.store.get(image.header.dataset, parent).await? else { return Ok(()) };
+        match self.revision(&self.scope, Some(&record)).await? {
+            // A later revision of the record is sent for its own change, with the photograph.
+            Some(revision) if has_photograph(revision.class.1) && revision.at <= change.at => {
+                self.upsert(&record, Revision { at: change.at.after(1), ..revision }).await
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Sends an existing record if the scope shares it. In a resend, a record that is not shared now is withdrawn if
@@ -181,6 +203,10 @@ impl<'a> Items<'a> {
     async fn upsert(&mut self, record: &StoredRecord, revision: Revision) -> Result<(), ApiError> {
         let mut data = Box::pin(self.service.item_data(self.link, record, revision)).await?;
         keep(&mut data, &self.link.declaration.paths());
+        if self.sends_photographs() && has_photograph(revision.class.1) {
+            let found = Box::pin(self.service.images.photograph_of(&record.header, photograph::BYTES_MAX)).await?;
+            data[PHOTOGRAPH] = photograph::encode(&found.unwrap_or_default());
+        }
         let data = data.to_string();
         self.page.show(&self.service.records, record, data.len())?;
         self.push(Operation::Upsert, record.header.id, &record.header.owner, revision, data);

@@ -18,11 +18,13 @@ use model::audit::event::EventKind;
 use node_core::audit::Pipeline;
 use node_core::gate::{Admission, Gate, Need};
 use node_core::records::Records;
+use node_core::records::entries::Entries;
 use node_core::records::store::RecordStore;
 use node_core::rpcs;
 use node_core::services::cases::visibility::CaseReader;
 use node_core::services::cases::write::CaseWriter;
 use node_core::services::documents::DocumentLookup;
+use node_core::services::images::ImageService;
 use node_core::services::partners::link::PartnerLinks;
 use node_core::services::requests::{Call, Requests};
 use node_core::services::shards::Shards;
@@ -44,6 +46,8 @@ pub struct FeedService {
     pub(crate) pipeline: Pipeline,
     pub(crate) records: Records,
     pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) entries: Entries,
+    pub(crate) images: Arc<ImageService>,
     pub(crate) shards: Arc<Shards>,
     pub(crate) requests: Arc<Requests>,
     pub(crate) writer: Arc<RecordWriter>,

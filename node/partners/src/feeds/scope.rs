@@ -3,21 +3,20 @@
 use std::collections::BTreeSet;
 
 use model::access::function::Function;
-use model::access::grants::{Grants, visible};
 use model::access::interface::{DataType, Declaration, ItemKind, interface_of};
 use model::access::lists;
 use model::access::people::{Agreement, Memorandum};
-use model::access::principal::{AgreementScope, ClassId, Principal};
+use model::access::principal::ClassId;
 use model::base::ids::{AgencyId, GroupId, SourceList, UserId};
-use model::base::known_bugs::injected;
 use model::base::limits::DEADLINE_MAX_MS;
 use model::base::time::UnixMillis;
 use model::records::change_log::Purged;
 use model::records::labels::Labels;
-use model::records::record::{AccessLevel, Dataset, RecordHeader, RecordKind};
+use model::records::record::{Dataset, RecordHeader, RecordKind};
 use model::storage::tables::INTERFACES;
 use node_core::gate::Admitted;
 use node_core::gate::cut::Visibility;
+use node_core::records::rights::Rights;
 use node_core::runtime::error::ApiError;
 use node_core::services::partners::link::Link;
 use serde::{Deserialize, Serialize};
@@ -25,16 +24,6 @@ use sha2::{Digest, Sha256};
 
 use crate::feeds::FeedService;
 use crate::manifests::partner;
-
-/// What a system may receive under one agreement.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rights {
-    pub agency: AgencyId,
-    pub system: UserId,
-    datasets: BTreeSet<Dataset>,
-    levels: BTreeSet<AccessLevel>,
-    classes: BTreeSet<ClassId>,
-}
 
 impl FeedService {
     /// The caller, with its visibility set to everything that its feed may send, so that `Requests::release` accounts
@@ -76,41 +65,6 @@ impl FeedService {
         let classes =
             memoranda.iter().filter(applies).map(Memorandum::class).chain([ClassId::members(&agency)]).collect();
         Ok(Rights { agency, system, datasets, levels, classes })
-    }
-}
-
-impl Rights {
-    /// `list` is the record's source, if the grant of a list covers its kind.
-    fn open(&self, level: AccessLevel, labels: &Labels, list: Option<&SourceList>) -> bool {
-        // Like every memorandum for a class, that for a list counts only if the agreement names level 3.
-        let is_granted = |list: &SourceList| {
-            self.levels.contains(&AccessLevel::Three)
-                && self.datasets.contains(&labels.dataset)
-                && self.classes.contains(&lists::class(labels.owner.as_str(), list.as_str()))
-        };
-        if level == AccessLevel::One && list.is_some_and(is_granted) {
-            return true;
-        }
-        // Level 4 is for named people only.
-        if level == AccessLevel::Four || !self.levels.contains(&level) || !self.datasets.contains(&labels.dataset) {
-            return false;
-        }
-        level == AccessLevel::One || visible(&self.grants(), labels) || injected("feed-ignores-classes")
-    }
-
-    fn grants(&self) -> Grants {
-        Grants::of(&Principal {
-            agreement: Some(AgreementScope { datasets: self.datasets.clone(), ..Default::default() }),
-            datasets: self.datasets.clone(),
-            classes: self.classes.clone(),
-            level_one: self.levels.contains(&AccessLevel::One),
-            ..Principal::of_nothing(self.system.clone(), self.agency.clone())
-        })
-    }
-
-    /// Whether these rights cover a record.
-    pub fn cover(&self, header: &RecordHeader) -> bool {
-        header.kind != RecordKind::EnhancedDocument && self.open(header.level, &Labels::of(header), lists::of(header))
     }
 }
 

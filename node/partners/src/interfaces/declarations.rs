@@ -11,7 +11,7 @@ use node_core::gate::Admitted;
 use node_core::runtime::error::Result;
 use node_core::services::partners::link::{state_of, unknown};
 use proto::convert::interfaces::{declaration_put, declaration_to};
-use proto::items::descriptor;
+use proto::items::{PHOTOGRAPH, descriptor, has_photograph};
 use proto::v1;
 
 use crate::interfaces::{DISABLE, InterfaceService, PUT, Reply};
@@ -116,7 +116,7 @@ fn has_path(kind: ItemKind, path: &str) -> bool {
     let end = path.split('.').try_fold(descriptor(kind.message()), |message, name| {
         Some(message?.get_field_by_name(name)?.kind().as_message().cloned())
     });
-    end.is_some()
+    end.is_some() || (path == PHOTOGRAPH && has_photograph(kind))
 }
 
 fn record(interface: &Interface) -> v1::InterfaceRecord {

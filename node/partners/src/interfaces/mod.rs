@@ -8,6 +8,7 @@ pub(crate) mod item;
 pub(crate) mod json;
 pub(crate) mod lease;
 pub(crate) mod letter_visibility;
+pub(crate) mod photograph;
 pub(crate) mod plan;
 pub(crate) mod receive;
 pub(crate) mod replays;
@@ -26,6 +27,7 @@ use node_core::records::store::RecordStore;
 use node_core::rpcs;
 use node_core::runtime::error::{ApiError, Result};
 use node_core::services::cases::write::CaseWriter;
+use node_core::services::images::ImageService;
 use node_core::services::partners::link::PartnerLinks;
 use node_core::services::primary::dispose::Dispositions;
 use node_core::services::requests::terms::number;
@@ -76,6 +78,7 @@ pub struct InterfaceService {
     pub(crate) links: Arc<PartnerLinks>,
     pub(crate) case_writer: Arc<CaseWriter>,
     pub(crate) dispositions: Arc<Dispositions>,
+    pub(crate) images: Arc<ImageService>,
     pub(crate) manifest_service: Arc<ManifestService>,
     pub(crate) feeds: Arc<FeedService>,
 }

@@ -18,7 +18,9 @@ use node_core::services::partners::link::{Link, one_line};
 use node_core::services::reference::Codes;
 use node_core::services::writing::propose::unexpected;
 use prost::Message;
+use proto::items::take_photograph;
 use proto::v1;
+use serde_json::Value;
 
 use crate::interfaces::change_limit::Reserved;
 use crate::interfaces::item::{Body, Item, classify};
@@ -31,6 +33,9 @@ const COMMAND_BYTES: usize = 384 * 1024;
 
 /// The results so far, by the item's position.
 type Results = BTreeMap<usize, v1::ItemResult>;
+
+/// The photographs of items, with the positions and records of those items.
+type Photographs = Vec<(usize, RecordId, Value)>;
 
 /// Writes with the positions of their items.
 type Writes = Vec<(usize, Box<Planned>)>;
@@ -62,14 +67,22 @@ impl InterfaceService {
         if let Some(at) = request.items.iter().position(|it| it.encoded_len() > BODY_BYTES_MAX) {
             return Err(Invalid::new(format!("items[{at}]"), format!("has more than {BODY_BYTES_MAX} bytes")).into());
         }
-        let mut results = Results::new();
-        let pending = Box::pin(self.read_items(&link, &request.items, &mut results)).await?;
+        let (mut results, mut photographs) = (Results::new(), Photographs::new());
+        let pending = Box::pin(self.read_items(&link, &request.items, &mut results, &mut photographs)).await?;
         let papers = Vec::from_iter(pending.iter().filter_map(|(_, item)| match &item.body {
             Some(Body::Document { document, .. }) => document.valid_paper(),
             _ => None,
         }));
         Box::pin(self.writer.mark_papers(&link.admitted, &papers)).await?;
         Box::pin(self.store_items(&link, pending, &mut results)).await?;
+        for (at, record, photograph) in photographs {
+            let unstored = [Unwritten::Refused.code(), Unwritten::Superseded.code()];
+            if results.get(&at).is_some_and(|it| !unstored.contains(&it.outcome.as_str()))
+                && let Err(error) = Box::pin(self.store_photograph(&link, record, photograph)).await
+            {
+                results.insert(at, refusal(error)?);
+            }
+        }
         let mut results: Vec<_> = results.into_values().collect();
         // An empty batch is a heartbeat. A batch with only refused items does not count as an arrival, so the interface
         // can still become stale.
@@ -95,6 +108,7 @@ impl InterfaceService {
         link: &Link,
         sent: &[v1::InterfaceItem],
         results: &mut Results,
+        photographs: &mut Photographs,
     ) -> Result<Vec<(usize, Item)>> {
         let (mut pending, mut codes) = (Vec::new(), Codes::new(&self.groups, &self.gate));
         for (at, mut item) in sent.iter().cloned().enumerate() {
@@ -105,8 +119,12 @@ impl InterfaceService {
                 Ok((data_type, kind)) => self
                     .writer
                     .may_enter(&link.admitted, link.declaration.level)
-                    .and_then(|()| self.read_item(link, data_type, kind, &item, &mut codes))
-                    .map(|item| {
+                    .and_then(|()| {
+                        let photograph = take_photograph(kind, &mut item.data);
+                        Ok((self.read_item(link, data_type, kind, &item, &mut codes)?, photograph))
+                    })
+                    .map(|(item, photograph)| {
+                        photographs.extend(photograph.filter(|_| item.body.is_some()).map(|it| (at, item.id, it)));
                         pending.push((at, item));
                         None
                     }),

@@ -2,6 +2,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod evidence;
+pub(crate) mod handovers;
 pub(crate) mod holds;
 pub(crate) mod items;
 pub(crate) mod preview;
@@ -27,6 +28,7 @@ use node_core::audit::{Answer, Released, Unreleased};
 use node_core::gate::{Admitted, Gate, Need};
 use node_core::records::Records;
 use node_core::records::entries::Entries;
+use node_core::records::store::RecordStore;
 use node_core::records::survey::{Cursor, START, Survey};
 use node_core::rpcs;
 use node_core::runtime::env::Work;
@@ -58,6 +60,7 @@ pub struct RetentionService {
     pub(crate) gate: Arc<Gate>,
     pub(crate) groups: Groups,
     pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
     pub(crate) entries: Entries,
     pub(crate) work: Work,
     pub(crate) shards: Arc<Shards>,

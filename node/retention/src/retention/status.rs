@@ -60,7 +60,10 @@ fn certificate(purge: &Purge, counts: Counts) -> message::PurgeCertificate {
         state: purge.state().into(),
         on: purge.scope.on.to_string(),
         schedule_version: purge.schedule,
-        classes: purge.scope.classes.iter().map(Class::to_string).collect(),
+        classes: match purge.scope.is_handover() {
+            true => vec!["handover".into()],
+            false => purge.scope.classes.iter().map(Class::to_string).collect(),
+        },
         ordered_by: purge.ordered.by.to_string(),
         ordered_at: purge.ordered.at.rfc3339(),
         finished_at: or_empty(purge.finished),

@@ -4,6 +4,7 @@ use sha2::{Digest, Sha256};
 
 use super::*;
 use crate::cluster::PNG;
+use crate::interfaces::with;
 
 #[test]
 fn f9_an_owner_gets_every_version_and_is_told_what_is_left_out() {
@@ -82,4 +83,79 @@ fn a_visa_is_handed_over_with_the_passport_that_it_is_tied_to() {
     let data = &serde_json::from_str::<Value>(lines[0].as_str().unwrap()).unwrap()["data"];
     let fields = ["kind", "status", "passport_number", "passport_country"].map(|field| &data[field]);
     assert_eq!(fields, ["visa", "revoked", "Z1234567", "IND"]);
+}
+
+/// Hands over the operator's `tecs` records to ARCHIVE, and returns the digest.
+fn digest_of_handover(archive: &Caller) -> Value {
+    let mut cursor = json!("");
+    loop {
+        let request = json!({"dataset": "tecs", "agreement": "isa", "owner": "CBP", "cursor": cursor});
+        let mut page = archive.call("Feeds/HandOver", request);
+        cursor = page["cursor"].take();
+        if cursor == "" {
+            return page["summary"]["digest"].take();
+        }
+    }
+}
+
+#[test]
+fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
+    let officer = [RetentionManage, LegalHold, RecordView];
+    let hub = Hub::start(&[
+        ("ann", General, &[LookoutCreate, RecordCreate, RecordUpdate, RecordView], Dataset::ALL),
+        ("chief", Supervisor, &[LookoutApprove, LookoutUpdate, RecordUpdate, RecordView], Dataset::ALL),
+        ("first", General, &officer, Dataset::ALL),
+        ("second", General, &officer, Dataset::ALL),
+    ]);
+    let person = |name: &str| json!({"subject": "person", "names": [{"kind": "primary", "full": name}]});
+    let subject = |name: &str, level: &str| {
+        hub.user("ann").call("Subjects/Create", json!({"subject": person(name), "level": level}))["id"].take()
+    };
+    let attach = |id: &Value| {
+        hub.user("ann").call("Images/Attach", json!({"record": id, "caption": "Face", "content": PNG}))["id"].take()
+    };
+    let [due, changed, pictured, held] = ["Ada Due", "Bo Changed", "Cy Pictured", "Di Held"].map(|it| subject(it, "1"));
+    let (image, restricted) = (attach(&due), subject("Ed Restricted", "4"));
+    let wanted = create(&hub.user("ann"), "Fay Wanted", "1");
+    hub.user("chief").call("Lookouts/Advance", json!({"id": wanted, "step": "approve"}));
+    // A record is due from the day after its last edit.
+    hub.cluster.pass_and_tick(Duration::from_secs(25 * 3_600));
+    hub.user("first").call("Retention/ChangeHold", json!({"record": held, "matter": "24-cv-1", "reason": "Order"}));
+    let mut partner = Partner::of(&hub, &["screening"], json!({}));
+    assert_eq!(partner.names(&hub).len(), 4);
+
+    let archive = json!({"id": "ARCHIVE", "name": "Archive", "active": true});
+    hub.user("isa-drafter").call("Agencies/Put", json!({"agency": archive}));
+    let terms = json!({"functions": [InterfaceExchange, Export], "datasets": ["tecs"]});
+    let digest = digest_of_handover(&hub.agree("ARCHIVE", "isa", terms));
+    let (ann, first, second) = (hub.user("ann"), hub.user("first"), hub.user("second"));
+    ann.call("Subjects/Update", json!({"id": changed, "expected_version": 1, "subject": person("Bo Later")}));
+    attach(&pictured);
+
+    let records = json!([due, image, changed, pictured, held, wanted, restricted]);
+    let check = || second.call("Handovers/Check", json!({"digest": digest, "records": records}));
+    let before = check();
+    assert_eq!(before["statuses"], json!(["due", "attached", "changed", "has-more", "held", "in-force", "unknown"]));
+    let order = json!({"digest": digest, "on": before["on"], "schedule_version": before["schedule_version"], "reason": "Moved"});
+    first.fails("Handovers/Delete", with(order.clone(), json!({"digest": "ab".repeat(32)})), "digest");
+    assert_eq!(second.call("Handovers/Delete", order.clone())["change"], "submitted");
+    second.call("Handovers/Delete", with(order.clone(), json!({"withdraw": true})));
+    for _ in 0..2 {
+        assert_eq!(first.call("Handovers/Delete", order.clone())["change"], "submitted");
+    }
+    // A day may be named only once it has begun on a majority of the nodes.
+    let number = retry("the order", || second.try_call("Handovers/Delete", order.clone()))["version"].take();
+    let certificate = retry("the purge", || {
+        let mut list = second.call("Retention/ListCertificates", json!({"up_to": number}));
+        if list["certificates"][0]["state"] == "complete" {
+            Ok(list["certificates"][0].take())
+        } else {
+            Err(list.to_string())
+        }
+    });
+    assert_eq!(certificate["classes"], json!(["handover"]));
+    assert_eq!(certificate["counts"], json!([{"class": "subject", "status": "purged", "records": 1}]));
+    assert_eq!(check()["statuses"], json!(["gone", "gone", "changed", "has-more", "held", "in-force", "unknown"]));
+    ann.call("Subjects/Get", json!({"id": restricted}));
+    assert_eq!(partner.names(&hub), ["Bo Later", "Cy Pictured", "Di Held"]);
 }

@@ -3,6 +3,7 @@
 mod content;
 mod handover;
 mod lists;
+mod photographs;
 mod resuming;
 mod sharing;
 

@@ -4,6 +4,7 @@ mod amqp;
 mod folders;
 mod https;
 mod mail;
+mod nist_itl;
 mod notices;
 mod outage;
 mod sftp;

@@ -1,5 +1,6 @@
 //! `retention`: the schedule, legal holds, purges and the destruction of keys.
 
+pub(crate) mod handover;
 mod purge;
 
 use cli_base::error::CliError;

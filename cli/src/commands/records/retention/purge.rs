@@ -108,7 +108,7 @@ pub async fn run(globals: &Globals, client: &Client, Args { scope, yes, wait, wh
     }
 }
 
-async fn watch(client: &Client, up_to: u64, wait: u64) -> Result<v1::PurgeCertificate, CliError> {
+pub(super) async fn watch(client: &Client, up_to: u64, wait: u64) -> Result<v1::PurgeCertificate, CliError> {
     let begun = Instant::now();
     loop {
         let is_late = begun.elapsed().as_secs() >= wait;

@@ -119,6 +119,9 @@ impl Act {
                 .with("class", rule.class)
                 .all("owner", &rule.owner)
                 .with("term", rule.term),
+            Order::StartPurge((version, scope)) if scope.is_handover() => {
+                Self::new("purge the records of a handover").with("schedule", version).with("due on", scope.on)
+            }
             Order::StartPurge((version, scope)) => Self::new("purge records")
                 .with("schedule", version)
                 .with("due on", scope.on)

@@ -32,6 +32,19 @@ impl PurgeScope {
         Ok(Self { on: Day::read("on", on)?, classes })
     }
 
+    /// The scope of a purge that deletes the records of a handover. This struct cannot grow, so it names only the class
+    /// that is never purged and that [`Self::read`] refuses (decision 164).
+    #[doc(hidden)]
+    pub fn of_handover(on: Day) -> Self {
+        Self { on, classes: [Class::Audit].into() }
+    }
+
+    /// Whether it is [`Self::of_handover`].
+    #[doc(hidden)]
+    pub fn is_handover(&self) -> bool {
+        self.classes.iter().eq([&Class::Audit])
+    }
+
     /// Whether it includes a class.
     pub fn includes(&self, class: Class) -> bool {
         self.classes.is_empty() || self.classes.contains(&class)

@@ -15,6 +15,7 @@ use raft::routing::{Routing, Share};
 
 use super::{Result, RetentionWorker, paced};
 use crate::records::CROSSINGS;
+use crate::records::handover::{Fate, Handover};
 use crate::records::survey::{Assessment, Parent, Status, Survey};
 use crate::records::survey_reads::{SurveyBodies, Surveyed};
 use crate::runtime::error::ApiError;
@@ -51,6 +52,20 @@ impl Findings {
             }
         }
         Ok(assessed)
+    }
+
+    /// Notes the rows that the purge of a handover deletes. The others keep their ordinary terms, and so their keys.
+    pub async fn take_handed_over(&mut self, handover: &Handover, mut rows: Vec<Surveyed>) -> Result<()> {
+        rows.retain(|row| handover.has(&row.record.header));
+        let fates = self.survey.fates(handover, &rows, &|_| true).await?;
+        for (Surveyed { record, .. }, fate) in rows.iter().zip(fates) {
+            match fate {
+                Fate::Due(basis) => self.add(record, Cause::Expired(basis))?,
+                Fate::Kept(Status::Unreadable) => self.incomplete = true,
+                Fate::Kept(_) | Fate::NotHandedOver | Fate::HasMore | Fate::Dependent => {}
+            }
+        }
+        Ok(())
     }
 
     /// Notes the work for the attachments and links among the rows, and returns their parents in row order.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use model::base::ids::{GroupId, RecordId, SlotId, Token};
+use model::base::ids::{GroupId, RecordId, SlotId};
 use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::command::later::Later;
@@ -19,7 +19,7 @@ use raft::routing::{Routing, Share};
 
 use super::findings::{BATCH, Findings, PAGE};
 use super::{DEADLINE, IDLE, POLL, Result, RetentionWorker, paced, propose};
-use crate::records::Records;
+use crate::records::handover::Handover;
 use crate::records::survey::{Parent, Status};
 use crate::records::survey_reads::{FiledPage, SurveyFiled, Surveyed};
 
@@ -95,15 +95,29 @@ impl RetentionWorker {
         Ok(true)
     }
 
+    /// The handover whose records a purge deletes, unless it has expired or was lost.
+    async fn handover_of(&self, purge: &Purge) -> Result<Option<Handover>> {
+        self.entries.catch_up(Handover::collection(), DEADLINE).await?;
+        let entry = self.entries.get(Handover::collection(), &Handover::order_key(purge.request)).await?;
+        entry.map(|entry| entry.json()).transpose()
+    }
+
     /// Reads the next page and re-encrypts what it must. Returns at least one step, and where the last leaves the cursor.
     async fn plan_page(&self, task: &Task) -> Result<(Vec<Work>, Reached)> {
         let Task { purge, schedule, routing, share, progress, slots } = task;
         let is_first_pass = progress.stage.pass == Pass::Records;
-        if is_first_pass && purge.stopped {
+        let is_of_handover = is_first_pass && purge.scope.is_handover() && !purge.stopped;
+        let handover = if is_of_handover { Box::pin(self.handover_of(purge)).await? } else { None };
+        let incomplete = is_of_handover && handover.is_none();
+        if is_first_pass && (purge.stopped || incomplete) {
             // The next pass waits for this step, so no record is purged after that pass has read its links.
-            return Ok((vec![Work::Refile(Vec::new())], Reached { completes: *slots, after: None, incomplete: false }));
+            return Ok((vec![Work::Refile(Vec::new())], Reached { completes: *slots, after: None, incomplete }));
         }
-        let reach = if is_first_pass { Reach::of(schedule, &purge.scope) } else { Reach::dependents() };
+        let (schedule, scope) = match &handover {
+            Some(handover) => (Handover::schedule(), handover.scope(purge.scope.on)),
+            None => (schedule.clone(), purge.scope.clone()),
+        };
+        let reach = if is_first_pass { Reach::of(&schedule, &scope) } else { Reach::dependents() };
         // The cursor applies only if it is in the lowest open slot. If a lower slot has moved here since, that slot is
         // processed first, and the cursor's slot is later read again from its start.
         let after = progress.after.filter(|after| slots.iter().next() == Some(after.id.slot()));
@@ -114,15 +128,19 @@ impl RetentionWorker {
         let (filed, rows): (Vec<Filed>, Vec<Surveyed>) =
             page.rows.into_iter().filter_map(|(filed, row)| Some((filed, row?))).unzip();
 
-        // Only crossings and links depend on records of other groups.
-        let looks_elsewhere =
-            rows.iter().any(|it| matches!(it.record.header.kind, RecordKind::Crossing | RecordKind::Link));
+        // Only crossings, links and handed-over records depend on records of other groups.
+        let looks_elsewhere = (is_of_handover && !rows.is_empty())
+            || rows.iter().any(|it| matches!(it.record.header.kind, RecordKind::Crossing | RecordKind::Link));
         let routing = if looks_elsewhere { self.groups.linearize(DEADLINE).await? } else { routing.clone() };
-        let (mut findings, reader) = (self.findings(routing, schedule.clone(), purge.scope.clone()), share.clone());
+        let (mut findings, reader) = (self.findings(routing, schedule, scope), share.clone());
         let scan = self.scan(async move {
-            let refiled = match is_first_pass {
-                true => take_records(&mut findings, &reader, &filed, &rows).await?,
-                false => take_dependents(&mut findings, &reader, &rows).await?,
+            let refiled = match &handover {
+                Some(handover) => {
+                    findings.take_handed_over(handover, rows).await?;
+                    reopened(&findings, &reader)?
+                }
+                None if is_first_pass => take_records(&mut findings, &reader, &filed, &rows).await?,
+                None => take_dependents(&mut findings, &reader, &rows).await?,
             };
             Ok((refiled, findings))
         });
@@ -137,12 +155,6 @@ impl RetentionWorker {
         }
         Ok((work, Reached { completes, after, incomplete: findings.incomplete }))
     }
-}
-
-/// The tokens by which a record's attachments are found.
-fn attachment_tokens(records: &Records, parent: RecordId) -> [Token; 2] {
-    let ring = records.keys().ring();
-    [ring.pictured(parent), ring.noted(parent)]
 }
 
 /// Runs [`Findings::take_records`], and returns the changes to the expiry index: for crossings that are kept beyond the
@@ -161,8 +173,15 @@ async fn take_records(findings: &mut Findings, share: &Share, filed: &[Filed], r
             refiled.push((header.dataset, header.id, Refile::Lengthen(header.version)));
         }
     }
+    refiled.extend(reopened(findings, share)?);
+    Ok(refiled)
+}
+
+/// The changes that return the attachments of the records to purge to the expiry index.
+fn reopened(findings: &Findings, share: &Share) -> Result<Refiled> {
+    let mut refiled = Refiled::new();
     share.read(|state| {
-        for token in findings.candidates().flat_map(|id| attachment_tokens(&survey.records, id)) {
+        for token in findings.candidates().flat_map(|id| findings.survey.records.attachment_tokens(id)) {
             let attachments = state.with_token(token, usize::MAX)?;
             refiled.extend(attachments.into_iter().map(|(dataset, id)| (dataset, id, Refile::Reopen(()))));
         }
@@ -185,7 +204,7 @@ async fn take_dependents(findings: &mut Findings, share: &Share, rows: &[Surveye
             continue;
         }
         for parent in records.parents(record)? {
-            let is_found = attachment_tokens(records, parent).iter().any(|token| header.tokens.contains(token));
+            let is_found = records.attachment_tokens(parent).iter().any(|token| header.tokens.contains(token));
             // With a tombstone, the attachment may belong to an earlier record of that id.
             if is_found && share.read(|state| TOMBSTONES.get(state.0, &Slotted(parent)))?.is_none() {
                 refiled.push((header.dataset, header.id, Refile::Settle(header.version)));

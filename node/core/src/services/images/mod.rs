@@ -2,6 +2,7 @@
 //! Quotas, the accounting of disclosures and audit searches therefore treat viewing an image as viewing its record.
 
 pub mod decoder;
+mod received;
 pub mod view;
 
 use std::sync::Arc;
@@ -15,9 +16,9 @@ use model::base::error::Invalid;
 use model::base::ids::{RecordId, RequestId};
 use model::base::limits::{IMAGE_BYTES_MAX, IMAGES_MAX};
 use model::cluster::feature::Feature;
-use model::command::Command;
 use model::command::attach_image::AttachImage;
 use model::command::remove::{RemoveRecord, held};
+use model::command::{Command, Outcome};
 use model::identity::ssn;
 use model::keys::seal::Scope;
 use model::records::image::{Image, may_have_images};
@@ -161,20 +162,32 @@ impl ImageService {
         }
         let (content, warnings) = self.to_store(admitted, request.content).await?;
         let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &content)?;
+        change_answer(self.store_image(admitted, change_id, &record, &image, &content).await?, warnings)
+    }
+
+    /// Attaches an image to a record that the caller may change.
+    async fn store_image(
+        &self,
+        admitted: &Admitted,
+        change_id: RequestId,
+        record: &RecordHeader,
+        image: &Image,
+        content: &[u8],
+    ) -> Result<Outcome, ApiError> {
         let keys = self.records.keys();
         let id = RecordId::of_image(record.id, keys.ring().content(&image.sha256));
         let existing = self.attachments::<Image>(record.id).await?;
         if existing.len() >= IMAGES_MAX && existing.iter().all(|other| other.id != id.to_string()) {
             return Err(Invalid::new("record", format!("has {IMAGES_MAX} images: detach one first")).into());
         }
-        let heading = Heading::attached_to(&record, id, RecordKind::Image);
+        let heading = Heading::attached_to(record, id, RecordKind::Image);
         keys.ready_for(record.dataset, admitted.left()?).await?;
-        let draft = self.records.encrypt(heading, &image)?;
-        let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &content);
+        let draft = self.records.encrypt(heading, image)?;
+        let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), content);
         let content = content.map_err(|error| crypto_error("a new image", &error))?;
         let event = self.writer.change_event(admitted, ATTACH.kind, change_id)?;
         let command = Command::AttachImage(AttachImage { record: record.id, draft, content, event });
-        change_answer(self.writer.propose_about(id, admitted, change_id, command).await?, warnings)
+        self.writer.propose_about(id, admitted, change_id, command).await
     }
 
     /// JPEG 2000 is stored as PNG, which browsers and released clients can show.

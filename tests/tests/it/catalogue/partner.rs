@@ -2,24 +2,40 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use client::v1;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 /// The prefix of every mark, the unique string that identifies a sample record. Three letters follow it.
 const MARK: &str = "QZX";
 
-/// A declaration of the catalogue, without its transport and federated queries.
+/// A declaration, with the fields that the catalogue may use.
 #[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Entry {
     pub name: String,
+    #[serde(default)]
+    pub description: String,
     pub partner: String,
     pub format: String,
+    #[serde(default)]
+    pub transport: String,
     pub inbound: Vec<String>,
     pub outbound: Vec<String>,
     #[serde(default)]
-    kinds: Vec<String>,
+    pub kinds: Vec<String>,
     #[serde(default)]
-    fields: Vec<String>,
+    pub fields: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub query: Option<Query>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Query {
+    pub service: String,
+    #[serde(default)]
+    pub protocol: String,
 }
 
 /// A record, with a mark by which it is recognised in any format.
@@ -48,10 +64,30 @@ impl Sample {
     fn item(&self) -> Value {
         json!({ "type": self.data_type, "kind": self.kind, "reference": self.mark, "data": self.data })
     }
+
+    /// The item as a gateway hands it to a node.
+    pub fn for_node(&self) -> v1::InterfaceItem {
+        v1::InterfaceItem {
+            r#type: self.data_type.clone(),
+            kind: self.kind.clone(),
+            reference: self.mark.clone(),
+            data: self.data.to_string(),
+            ..Default::default()
+        }
+    }
 }
 
 pub fn marks_in(text: &str) -> BTreeSet<&str> {
     text.match_indices(MARK).map(|(at, _)| &text[at..at + MARK.len() + 3]).collect()
+}
+
+/// The words of a message in capitals, with `$MARK` in place of any mark.
+pub fn words_in(text: &str) -> BTreeSet<String> {
+    let unmarked = |word: &str| match word.strip_prefix(MARK).and_then(|rest| rest.get(3..)) {
+        Some(rest) => format!("$MARK{rest}"),
+        None => word.to_string(),
+    };
+    text.to_ascii_uppercase().split(|c: char| !c.is_ascii_alphanumeric() && c != '-').map(unmarked).collect()
 }
 
 impl Entry {
@@ -90,6 +126,7 @@ impl Entry {
         match self.format.as_str() {
             "csv" => csv(samples),
             "niem" => niem(samples),
+            "nist-itl" => nist(&samples[0]),
             _ => json!({ "items": samples.iter().map(Sample::item).collect::<Value>() }).to_string(),
         }
     }
@@ -119,4 +156,16 @@ fn niem(samples: &[Sample]) -> String {
     };
     let namespaces = "xmlns='urn:portcullis:exchange:1' xmlns:nc='http://release.niem.gov/niem/niem-core/5.0/'";
     format!("<Exchange {namespaces}>{}</Exchange>", samples.iter().map(item).collect::<String>())
+}
+
+/// An ANSI/NIST-ITL transaction with only a name.
+fn nist(Sample { mark, .. }: &Sample) -> String {
+    let record = |kind: u8, fields: &str| {
+        let with_length = |length: usize| format!("{kind}.001:{length}\x1d{}\x1c", fields.replace('|', "\x1d"));
+        // The length counts its own digits.
+        (0..1_000).map(with_length).enumerate().find(|(length, it)| it.len() == *length).unwrap().1
+    };
+    let header =
+        format!("1.002:0500|1.003:1\x1f1\x1e2\x1f00|1.004:SUBJ|1.005:20240301|1.007:CBP|1.008:FBI|1.009:{mark}");
+    record(1, &header) + &record(2, &format!("2.002:00|2.018:{mark},SAM"))
 }

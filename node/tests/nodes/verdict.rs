@@ -277,6 +277,22 @@ fn f53_a_system_with_ncic_query_gets_the_verdict_of_an_officer() {
 }
 
 #[test]
+fn a_query_from_another_cluster_is_not_passed_on_and_gets_no_go() {
+    let hub = hub();
+    let (relay, other) = (partner(&hub), hub.agree("ABROAD", "isa", json!({"functions": [SubjectQuery, NcicQuery]})));
+    let answer = hub.cluster.run(1, async |_| {
+        let mut request = other.1.request(v1::ScreenRequest { name: "Ann Lee".into(), ..Default::default() });
+        request.metadata_mut().insert(proto::metadata::PARTNERS, "none".parse().unwrap());
+        v1::screening_client::ScreeningClient::new(other.1.channel()).screen(request).await.unwrap().into_inner()
+    });
+    assert_eq!(answer.advice, "ask-again");
+    // The asking cluster reads these, which are about this cluster's own records.
+    assert!(!answer.partial && answer.unchecked.is_empty());
+    let taken = relay.call("FederationRelay/Take", json!({"interface": "ncic", "queries": 9, "wait_ms": 100}));
+    assert_eq!(taken["tasks"], json!([]));
+}
+
+#[test]
 fn a_partners_clear_answer_does_not_clear_a_forged_chip() {
     use emrtd::specimen::{Authority, Forgery, ZONE};
     let hub = hub();

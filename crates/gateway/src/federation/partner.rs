@@ -112,7 +112,11 @@ impl Partner {
 
     pub async fn send(&self, path: &str, media_type: &str, body: Vec<u8>, end: Instant) -> Result<Bytes, Failure> {
         let within = end.checked_duration_since(Instant::now()).ok_or(Failure::Timeout)?;
-        let headers = [("content-type", media_type)];
+        let mut headers = vec![("content-type", media_type)];
+        if self.settings.protocol == "portcullis" {
+            // The other cluster must not pass the query on, or two clusters could query each other without end.
+            headers.push((proto::metadata::PARTNERS, "none"));
+        }
         match self.endpoint.post(path, &headers, body, within).await {
             Ok(reply) if reply.status == 200 => Ok(reply.body),
             Ok(reply) => Err(Failure::Status(reply.status)),

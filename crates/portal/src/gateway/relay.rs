@@ -21,8 +21,8 @@ use super::openapi;
 use super::problem::{Answer, Problem};
 use crate::Portal;
 
-/// The only caller-supplied headers that reach a node. Others are dropped, because nodes trust the identity headers
-/// that a portal sends.
+/// With [`metadata::PARTNERS`], the only caller-supplied headers that reach a node. Others are dropped, because nodes
+/// trust the identity headers that a portal sends.
 pub const FORWARDED: [&str; 3] = [metadata::PURPOSE, metadata::PRIORITY, "portcullis-deadline-ms"];
 /// The name prefixes of calls that are safe to repeat. Any other call is sent once.
 const READS: [&str; 7] = ["Get", "List", "History", "Screen", "Explain", "Find", "WhoAmI"];
@@ -64,7 +64,8 @@ pub async fn serve(State(portal): State<Arc<Portal>>, request: Request) -> Answe
 }
 
 fn forwarded(given: &HeaderMap, caller: &Caller) -> Result<HeaderMap, Problem> {
-    let kept = given.iter().filter(|(name, _)| *name == header::CONTENT_TYPE || FORWARDED.contains(&name.as_str()));
+    let is_forwarded = |name: &str| name == metadata::PARTNERS || FORWARDED.contains(&name);
+    let kept = given.iter().filter(|(name, _)| *name == header::CONTENT_TYPE || is_forwarded(name.as_str()));
     let mut headers: HeaderMap = kept.map(|(name, value)| (name.clone(), value.clone())).collect();
     for (name, value) in [(metadata::API_KEY, &caller.key), (metadata::CLIENT, &caller.address.to_string())] {
         let mut value = HeaderValue::from_str(value).map_err(Problem::internal)?;

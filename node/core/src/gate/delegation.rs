@@ -93,6 +93,7 @@ impl Gate {
             is_low_priority: true,
             connected_only: true,
             follows_partners: false,
+            declines_partners: false,
             is_background: false,
             requires_reasons: false,
             is_charged: false,

@@ -119,6 +119,8 @@ pub struct Admitted {
     connected_only: bool,
     /// The caller fetches partners' answers in later calls.
     follows_partners: bool,
+    /// The caller wants no partner asked. Another cluster's gateway says so, which keeps its query from circling.
+    pub(crate) declines_partners: bool,
     /// A program sent it without its user, so it is no activity in the session.
     pub(crate) is_background: bool,
     /// The caller can ask the officer for the reason of a doubtful admission, so one without a reason is refused.
@@ -250,6 +252,7 @@ impl Gate {
             is_low_priority: metadata.get(metadata::PRIORITY).is_some_and(|value| value == metadata::BATCH),
             connected_only: metadata.get(metadata::MODE).is_some_and(|value| value == metadata::CONNECTED),
             follows_partners: metadata.get(metadata::PARTNERS).is_some_and(|value| value == metadata::FOLLOW),
+            declines_partners: metadata.get(metadata::PARTNERS).is_some_and(|value| value == "none"),
             is_background: metadata.contains_key(metadata::BACKGROUND),
             requires_reasons: metadata.contains_key(metadata::REASONS),
             is_charged: false,

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use access::Act;
-use model::access::interface::Direction;
+use model::access::interface::{DataType, Declaration, Direction, Setting};
 use model::audit::event::{EventKind, Term};
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
@@ -24,6 +24,7 @@ use proto::v1;
 use crate::manifests::ManifestService;
 use crate::manifests::amend::Amendment;
 use crate::manifests::answers::unsolicited;
+use crate::manifests::partner::is_carrier;
 use crate::manifests::submit::boarding_result;
 
 fn update_of(Opened { header, body: entry }: &Opened<Passenger>) -> v1::BoardingUpdate {
@@ -45,6 +46,23 @@ fn read_id(id: &str) -> Option<(RecordId, u32)> {
 }
 
 impl ManifestService {
+    /// The other carrier interfaces whose updates `interface` must leave in the agency's queue. A disabled interface
+    /// hands its updates over to one of the same format, which may have replaced it.
+    fn other_carriers(&self, interface: &str) -> Result<Vec<String>> {
+        if interface.is_empty() {
+            return Ok(Vec::new());
+        }
+        let asking = self.links.stored_interface(interface)?.declaration;
+        let keeps_its_updates = |it: &Declaration| {
+            it.name != asking.name
+                && is_carrier(it)
+                && it.outbound.contains(&DataType::Apis)
+                && (it.enabled || it.code(Setting::Format) != asking.code(Setting::Format))
+        };
+        let declared = self.links.declared_interfaces()?.into_iter().map(|it| it.declaration);
+        Ok(declared.filter(keeps_its_updates).map(|it| it.name).collect())
+    }
+
     /// An entry of the caller's agency whose result is not acknowledged.
     async fn updated_entry(&self, admitted: &Admitted, id: RecordId) -> Result<Option<Opened<Passenger>>> {
         match self.manifests.apis_record::<Passenger>(id).await? {
@@ -61,6 +79,7 @@ impl ManifestService {
         request: v1::BoardingUpdatesRequest,
     ) -> Reply<v1::BoardingUpdatesResponse> {
         self.require_carrier(admitted, &request.interface, Direction::Outbound).await?;
+        let others = self.other_carriers(&request.interface)?;
         // A stale replica could repeat a `board` result that has since been withdrawn.
         let reachable = self.vetting.reachable(admitted).await?;
         let (mut walk, mut page) = (
@@ -74,6 +93,9 @@ impl ManifestService {
                 continue;
             }
             let Some(entry) = self.updated_entry(admitted, row.id).await? else { continue };
+            if others.contains(&entry.body.interface) {
+                continue;
+            }
             if page.is_full() {
                 break true;
             }

@@ -221,3 +221,25 @@ fn a_partner_can_submit_the_items_of_the_outbound_feed(hub: &Hub, zz: &Caller, a
     let both = ann.call("Flights/List", json!({"number": "ZZ7", "day": "2020-03-01"}))["flights"].take();
     assert_eq!((each(&both, "sender"), &both[0]["counts"]), (json!(["ATS", "ZZ"]), &both[1]["counts"]));
 }
+
+#[test]
+fn a_changed_result_waits_for_the_interface_that_sent_the_traveller() {
+    let hub = hub();
+    let (zz, analyst) = (hub.agree("ZZ", "isa", json!({})), hub.user("analyst"));
+    let declare = |name: &str, format: &str, enabled: bool| {
+        let carrier = json!({"partner": "ZZ", "inbound": ["apis"], "outbound": ["apis"]});
+        hub.declare(with(carrier, json!({"name": name, "format": format, "enabled": enabled})));
+    };
+    let waiting = |interface: &str| zz.call("Manifests/Updates", json!({"interface": interface}))["updates"].take();
+    for (name, format) in [("ships", "enoad"), ("flights", "edifact"), ("ferries", "enoad")] {
+        declare(name, format, true);
+    }
+    let sent = manifest("ZZ7", json!([traveller("Brandtner", "G1000001")]));
+    zz.call("Manifests/Submit", json!({"interface": "ships", "manifest": sent}));
+    analyst.call("Lookouts/Create", lookout("Ivo Brandtner", "refer", "1"));
+
+    let changed = updates(&zz, &["BRANDTNER review"]);
+    assert_eq!([waiting("flights"), waiting("ferries"), waiting("ships")], [json!([]), json!([]), changed.clone()]);
+    declare("ships", "enoad", false);
+    assert_eq!([waiting("flights"), waiting("ferries")], [json!([]), changed]);
+}

@@ -10,7 +10,6 @@ use channel::paced::Paced;
 use cli_base::output::note;
 use client::{Client, ClientError, ErrorKind, v1};
 use lists::interpol::{Album, Picture};
-use model::access::function::Function;
 use model::base::ids::{RecordId, to_hex};
 use model::base::limits::IMAGE_BYTES_MAX;
 use model::records::source::TEXT_BYTES_MAX;
@@ -18,7 +17,6 @@ use serde::Serialize;
 use sha2::{Digest, Sha256};
 
 const CAPTION: &str = "INTERPOL picture ";
-const FUNCTIONS: [Function; 3] = [Function::RecordView, Function::RecordUpdate, Function::LookoutUpdate];
 const DIGEST_CHARS: usize = 8;
 /// As many as fit in a cache validator.
 const GROUPS: usize = TEXT_BYTES_MAX / DIGEST_CHARS;
@@ -33,14 +31,6 @@ pub(super) struct Photographs {
     /// Why the others were not looked at.
     #[serde(skip_serializing_if = "Option::is_none")]
     stopped: Option<String>,
-}
-
-#[derive(Debug, thiserror::Error)]
-enum Stop {
-    #[error("the account needs record-view, record-update and lookout-update to attach them")]
-    Functions,
-    #[error(transparent)]
-    Cluster(#[from] ClientError),
 }
 
 /// The photographs of one source.
@@ -68,12 +58,12 @@ impl Gallery<'_> {
         digests.concat()
     }
 
-    async fn update_groups(&mut self, albums: &[Album], known: &str, digests: &mut [String]) -> Result<(), Stop> {
-        // Ask first, because refusals count towards suspending the account.
-        let held = self.client.who_am_i().await?.functions;
-        if !FUNCTIONS.iter().all(|function| held.iter().any(|code| code == function.code())) {
-            return Err(Stop::Functions);
-        }
+    async fn update_groups(
+        &mut self,
+        albums: &[Album],
+        known: &str,
+        digests: &mut [String],
+    ) -> Result<(), ClientError> {
         let mut groups: BTreeMap<usize, Vec<&Album>> = BTreeMap::new();
         for album in albums {
             groups.entry(usize::from(Sha256::digest(&album.reference)[0]) % GROUPS).or_default().push(album);

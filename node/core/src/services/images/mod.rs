@@ -2,6 +2,7 @@
 //! Quotas, the accounting of disclosures and audit searches therefore treat viewing an image as viewing its record.
 
 pub mod decoder;
+mod imported;
 mod received;
 pub mod view;
 
@@ -33,6 +34,7 @@ use crate::records::{Heading, RecordType, Records, crypto_error};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
 use crate::services::images::decoder::Decoder;
+use crate::services::images::imported::is_importing;
 use crate::services::reading::{RecordReader, also_showing, require_visible_as};
 use crate::services::requests::image_need::function_for;
 use crate::services::requests::{Call, Requests, request_id};
@@ -83,7 +85,8 @@ impl ImageService {
         // Any other kind reads as missing, and so does a document that only primary inspection may see (R19).
         let kind = record.as_ref().map(|record| record.header.kind).filter(|kind| may_have_images(*kind));
         let kind = kind.unwrap_or(RecordKind::TravelDocument);
-        let function = function_for(call, kind);
+        let is_importer = record.as_ref().is_some_and(|it| self.acts_as_importer(call, admitted, &it.header));
+        let function = if is_importer { Function::ListImport } else { function_for(call, kind) };
         // Like the case itself, the documents of a redress case are visible only within the agency that owns the case.
         let is_foreign = kind == RecordKind::Redress
             && record.as_ref().is_some_and(|record| record.header.owner != admitted.caller.agency);
@@ -109,7 +112,7 @@ impl ImageService {
         let record = record.into_inner();
         self.gate.may(&admitted, Act::Update, Object::of(&record.header))?;
         let is_gated_lookout = record.header.kind == RecordKind::Lookout && admitted.authorised.is_some();
-        if is_gated_lookout && !self.gate.may_use(&admitted, Function::LookoutUpdate) {
+        if is_gated_lookout && !is_importing(&admitted) && !self.gate.may_use(&admitted, Function::LookoutUpdate) {
             return Err(admitted.also_needs(Function::LookoutUpdate));
         }
         Ok((admitted, record))
@@ -243,7 +246,13 @@ impl ImageService {
         admitted: &Admitted,
         request: message::ListImagesRequest,
     ) -> Result<Released<message::ListImagesResponse>, ApiError> {
-        let (ref admitted, record) = self.parent_to_read(admitted, &request.record).await?;
+        let (ref admitted, record) = self.parent_record(LIST, admitted, &request.record).await?;
+        if is_importing(admitted) {
+            // `list-import` reads no record, so the list is a part of the right to change the images.
+            self.gate.may(admitted, Act::Update, Object::of(&record.get().header))?;
+        } else {
+            self.reader.readable(admitted, &record)?;
+        }
         let images = self.attachments::<Image>(record.get().header.id).await?;
         let admitted = also_showing(admitted, images.iter().map(|image| &image.id));
         self.reader

@@ -34,10 +34,12 @@ pub fn query_owner(admitted: &Admitted) -> String {
 
 impl Consultations {
     /// Whether the caller neither asks partners nor learns of them: it is not a signed-on user, nor a system that calls
-    /// under an agreement which names `ncic-query`.
+    /// under an agreement which names `ncic-query`. A system that declines partners, as another cluster does, is also
+    /// kept from them.
     pub(super) fn is_kept_from_partners(&self, admitted: &Admitted) -> bool {
         let is_calling = admitted.authorised.as_ref().is_some_and(|on| on.is_call_of_system());
-        is_system(admitted) && !(is_calling && self.gate.may_use(admitted, Function::NcicQuery))
+        let is_asking = is_calling && !admitted.declines_partners;
+        is_system(admitted) && !(is_asking && self.gate.may_use(admitted, Function::NcicQuery))
     }
 
     pub fn query_partners(&self) -> Result<Vec<Partner>, ApiError> {

@@ -23,10 +23,16 @@ impl Requests {
         if self.gate.authorise(&mut signed_on, Need::Session).await.is_err() {
             return call.need;
         }
-        let mut functions =
-            RecordKind::ALL.iter().filter(|kind| may_have_images(**kind)).map(|kind| function_for(call, *kind));
+        let kinds = RecordKind::ALL.iter().filter(|kind| may_have_images(**kind));
+        let importing = is_open_to_importers(call).then_some(Function::ListImport);
+        let mut functions = kinds.map(|kind| function_for(call, *kind)).chain(importing);
         functions.find(|function| self.gate.may_use(&signed_on, *function)).map_or(call.need, Need::Function)
     }
+}
+
+/// Whether `list-import` is enough for a call about an imported lookout's images. It never shows their bytes.
+pub(crate) fn is_open_to_importers(call: Call) -> bool {
+    ["image_list", "image_attach", "image_detach"].contains(&call.name)
 }
 
 /// The function that a call needs for the images of a kind of record.

@@ -42,6 +42,7 @@ fn a_photograph_is_received_replaced_and_sent_only_where_the_fields_name_it() {
 fn an_importer_keeps_the_images_of_imported_lookouts_and_of_nothing_else() {
     let hub = Hub::start(&[
         ("refresh", General, &[ListImport], &[Dataset::Tecs]),
+        ("loader", General, &[ListImport], &[Dataset::Tecs]),
         ("ann", General, &[LookoutCreate, RecordView], &[Dataset::Tecs]),
     ]);
     let (refresh, ann) = (hub.user("refresh"), hub.user("ann"));
@@ -70,7 +71,9 @@ fn an_importer_keeps_the_images_of_imported_lookouts_and_of_nothing_else() {
     assert_eq!(captions(&refresh), json!([]));
 
     let typed = ann.call("Lookouts/Create", json!({"lookout": lookout("Mira Okonkwo")}))["id"].take();
-    let missing = refresh.try_call("Images/List", json!({"record": "ab".repeat(16)})).unwrap_err();
-    assert_eq!(refresh.try_call("Images/List", json!({"record": typed})), Err(missing));
+    // A third refusal would suspend an account, so two importers share them.
+    let loader = hub.user("loader");
+    let missing = loader.try_call("Images/List", json!({"record": "ab".repeat(16)})).unwrap_err();
+    assert_eq!(loader.try_call("Images/List", json!({"record": typed})), Err(missing));
     refresh.fails("Images/Attach", json!({"record": typed, "caption": "Notice", "content": PNG}), "FUNC");
 }

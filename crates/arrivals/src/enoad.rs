@@ -92,13 +92,16 @@ fn journey(fields: &mut Fields, warnings: &mut Vec<String>) -> Journey {
 }
 
 fn details(fields: &mut Fields, traveller: &mut Traveller) {
-    fields.required("ID_NUM");
+    let has_number = !fields.required("ID_NUM").is_empty();
     for prefix in ["ID", "SECONDARY_ID"] {
         let [kind, number, code, country, expires] =
             ["TYPE", "NUM", "COUNTRY_CODE", "COUNTRY", "EXPIRATION_DT"].map(|name| format!("{prefix}_{name}"));
         let is_passport = ["PASSPORT NUMBER", "PASSPORT"].contains(&fields.text(&kind).to_uppercase().as_str());
         let kind = if is_passport { "passport" } else { "" };
         traveller.documents.extend(document(fields, kind, &number, &[&code, &country], &expires));
+    }
+    if has_number && traveller.documents.is_empty() {
+        fields.fault("ID_NUM", "is a placeholder");
     }
     let number = fields.text("VISA_FOIL_NUMBER");
     if !number.is_empty() {

@@ -1,9 +1,13 @@
 //! The rules for a person's identity that both formats share.
 
-use crate::fields::{Fields, joined};
+use crate::fields::{Fields, date, joined};
 use crate::{Document, Traveller};
 
 const PLACEHOLDERS: [&str; 7] = ["TBA", "TBD", "TBN", "NTBA", "NONAME", "UNKNOWN", "NOTPROVIDED"];
+/// Placeholders only for a document's number, as they can be names.
+const NO_NUMBER: [&str; 4] = ["NA", "NONE", "NIL", "PENDING"];
+/// Programs write this day or an earlier one for a date that is not set.
+const UNSET_DATE: &str = "1900-01-01";
 
 /// Where a format has the fields of an identity.
 pub struct Identity {
@@ -23,11 +27,15 @@ impl Identity {
         for (path, name) in [(self.surname, &surname), (self.first_name, &given[0]), (self.middle_name, &given[1])] {
             note_garbled(fields, path, name);
         }
-        let letters = String::from_iter(surname.chars().filter(|it| it.is_alphabetic())).to_uppercase();
-        if !surname.is_empty() && (letters.is_empty() || PLACEHOLDERS.contains(&letters.as_str())) {
-            fields.fault(self.surname, "is a placeholder");
-        }
         let birth_date = fields.required_date(self.birth_date);
+        let is_placeholder = |name: &str| PLACEHOLDERS.contains(&only(name, char::is_alphabetic).as_str());
+        let has_no_letter = !surname.is_empty() && !surname.contains(char::is_alphabetic);
+        let placeholders = [
+            (self.surname, has_no_letter || is_placeholder(&surname)),
+            (self.first_name, is_placeholder(&given[0])),
+            (self.birth_date, date(&birth_date).is_some_and(|it| it <= UNSET_DATE)),
+        ];
+        placeholders.iter().filter(|it| it.1).for_each(|it| fields.fault(it.0, "is a placeholder"));
         let nationality = fields.any(self.nationality);
         if let Some(path) = self.nationality.first().filter(|_| nationality.is_empty()) {
             fields.fault(path, "is missing");
@@ -43,13 +51,22 @@ impl Identity {
     }
 }
 
+/// The characters of one kind, in capitals.
+fn only(text: &str, is_kept: fn(char) -> bool) -> String {
+    String::from_iter(text.chars().filter(|it| is_kept(*it))).to_uppercase()
+}
+
 fn note_garbled(fields: &mut Fields, path: &str, value: &str) {
-    if value.contains(['?', char::REPLACEMENT_CHARACTER]) {
+    // UTF-8 that was read as Latin-1 has such a capital and a sign for most accented letters.
+    let is_misread = |(first, next): (char, char)| {
+        matches!(first, '\u{c2}'..='\u{c5}' | '\u{d0}' | '\u{d1}') && !next.is_ascii() && !next.is_alphabetic()
+    };
+    if value.contains(['?', char::REPLACEMENT_CHARACTER]) || value.chars().zip(value.chars().skip(1)).any(is_misread) {
         fields.fault(path, "has a character that was lost in a conversion; send UTF-8");
     }
 }
 
-/// Reads a document, if there is a number at `path`.
+/// Reads a document, if there is a number at `path` that is no placeholder.
 pub fn document(
     fields: &mut Fields,
     kind: &'static str,
@@ -59,5 +76,10 @@ pub fn document(
 ) -> Option<Document> {
     let number = fields.text(path);
     note_garbled(fields, path, &number);
-    (!number.is_empty()).then(|| Document { kind, number, country: fields.any(country), expires: fields.date(expires) })
+    let plain = only(&number, char::is_alphanumeric);
+    let is_unknown = plain.bytes().all(|it| it == b'0') || PLACEHOLDERS.iter().chain(&NO_NUMBER).any(|it| *it == plain);
+    if is_unknown {
+        return None;
+    }
+    Some(Document { kind, number, country: fields.any(country), expires: fields.date(expires) })
 }

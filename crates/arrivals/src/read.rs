@@ -42,8 +42,8 @@ pub(crate) struct Layout {
 
 impl Layout {
     /// Whether only a person has such a field.
-    fn marks_person(&self, field: &Node) -> bool {
-        is_named(field, self.identity.surname) || is_named(field, self.identity.birth_date)
+    fn marks_person(&self, field: &str) -> bool {
+        [self.identity.surname, self.identity.birth_date].iter().any(|it| it.eq_ignore_ascii_case(field))
     }
 
     fn knows(&self, field: &Node) -> bool {
@@ -81,7 +81,7 @@ fn read_notice(layout: &Layout, message: &[u8]) -> Result<Notice, Error> {
     let mut trees = Trees::within(xml::decoded(message), layout.containers, TREE_BYTES_MAX);
     let (mut head, mut persons) = (Node::default(), Persons::default());
     while let Some(tree) = trees.next().transpose()? {
-        if layout.marks_person(&tree) {
+        if layout.marks_person(&tree.name) {
             return Err(Error::field(tree.name, format!("is outside any {} or {}", layout.crew, layout.passenger)));
         }
         persons.find(layout, &tree, trees.depth() > 1)?;
@@ -116,7 +116,9 @@ impl Persons {
     /// Takes whatever is in a list or has a person's fields, so that a wrong name or nesting hides nobody.
     fn find(&mut self, layout: &Layout, node: &Node, is_in_list: bool) -> Result<(), Error> {
         let is_declared = is_named(node, layout.crew) || is_named(node, layout.passenger);
-        if ((is_declared || is_in_list) && has_text(node)) || node.children.iter().any(|it| layout.marks_person(it)) {
+        let has_fields = node.children.iter().any(|it| layout.marks_person(&it.name))
+            || node.attributes.iter().any(|(name, _)| layout.marks_person(name));
+        if ((is_declared || is_in_list) && has_text(node)) || has_fields {
             let mut fields = Fields::of(node);
             if !is_declared {
                 fields.fault(&short(&node.name), "is not the element of a passenger or a member of the crew");

@@ -64,6 +64,7 @@ mod field {
     pub const BIRTH_DATES: u32 = 22;
     pub const SEX: u32 = 24;
     pub const REASON: u32 = 37;
+    pub const SEARCH_RESULT: u32 = 59;
     pub const NOTE: u32 = 88;
     // EBTS has no fields for the rest, so these numbers are our own.
     pub const REFERENCE: u32 = 701;

@@ -70,6 +70,13 @@ fn an_item_and_its_deletion_come_back_unchanged() {
 }
 
 #[test]
+fn a_social_security_number_is_not_written_as_a_field() {
+    let data = json!({"documents": [{"kind": "social-security", "number": "***-**-6789"}]}).as_object().cloned();
+    let message = Item { data, ..item() }.write(HEADING).expect("valid");
+    assert_eq!(Transaction::read(&message).expect("valid").records[0].value(16), None);
+}
+
+#[test]
 fn a_booking_becomes_a_lookout_or_subject_and_names_what_it_skips() {
     let Item { reference, version, data, .. } = read(&booking(), "lookout").expect("valid");
     assert_eq!((reference.as_str(), version), ("fbi:123456AB7", 20_300_102_000_000));
@@ -102,7 +109,11 @@ fn a_fault_names_its_field_and_cause() {
     let (whole, name) = (booking(), (18, "EK,BO"));
     let mut deletes_photograph = Transaction::read(&whole).expect("valid");
     deletes_photograph.header.fields.insert(4, vec![vec!["CPD".into()]]);
+    let mut two_aliases = Transaction::read(&whole).expect("valid");
+    two_aliases.records[0].fields.insert(19, vec![vec!["SHADOW".into(), "EK,BO".into()]]);
     for (message, error) in [
+        (two_aliases.write(), "2.019: has several items"),
+        (transaction(&[name, (59, "N")], &[]), "2.059: says that a search found no record"),
         (Vec::new(), "record 1 (type 1): does not start with its length"),
         (whole[..whole.len() - 1].to_vec(), "record 5 (type 10): is cut short"),
         (whole.repeat(2), "1.003: more data follows"),

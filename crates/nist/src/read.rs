@@ -133,6 +133,16 @@ fn face<'a>(transaction: &'a Transaction<'a>) -> Option<&'a Record<'a>> {
 
 fn person(text: &Record<'_>, is_lookout: bool) -> Result<Data, Error> {
     text.value(NAME).ok_or_else(|| Error::at(2, NAME, "is missing"))?;
+    if is_lookout && text.value(SEARCH_RESULT).is_some_and(|it| it.eq_ignore_ascii_case("N")) {
+        return Err(Error::at(2, SEARCH_RESULT, "says that a search found no record, so this is no lookout"));
+    }
+    // Only the first item of a subfield is read, and a lost name or number would let its holder pass.
+    for field in [NAME, ALIASES, BIRTH_DATES, OTHER_NUMBERS, FBI_NUMBER, STATE_ID, SOCIAL_SECURITY] {
+        let mut further = text.fields.get(&field).into_iter().flatten().flat_map(|items| items.iter().skip(1));
+        if further.any(|item| !item.trim().is_empty()) {
+            return Err(Error::at(2, field, "has several items in a subfield; separate values with RS, not US"));
+        }
+    }
     let kinds = ["primary"].into_iter().chain(std::iter::repeat("alias"));
     let names = Vec::from_iter(text.values(NAME).chain(text.values(ALIASES)).zip(kinds).map(name));
     let dates = text.values(BIRTH_DATES).filter(|it| it.bytes().any(|digit| digit != b'0'));

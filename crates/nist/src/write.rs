@@ -85,7 +85,7 @@ fn describe(record: &mut Record<'_>, data: &Value) {
     }
     for document in list(&data["documents"]).iter().filter(|it| !text(&it["number"]).is_empty()) {
         let (kind, number) = (text(&document["kind"]), text(&document["number"]));
-        if let Some((field, _)) = NUMBERS.iter().find(|it| it.1 == kind) {
+        if let Some((field, _)) = NUMBERS.iter().find(|it| it.1 == kind && it.0 != SOCIAL_SECURITY) {
             record.add(*field, number);
         } else if let Some((prefix, _)) = PREFIXES.iter().find(|it| it.1 == kind) {
             record.add(OTHER_NUMBERS, &format!("{prefix}-{number}"));

@@ -19,6 +19,15 @@ const DESCRIPTIVE: &str = "IdentificationID IdentificationCategoryText Date Year
     ItemModelYearDate VehicleMakeCode VehicleModelCode VehicleStyleCode VehicleColorPrimaryCode PersonFullName \
     PersonGivenName PersonMiddleName PersonSurName PersonSexCode PersonEyeColorCode PersonHairColorCode \
     AddressFullText StreetFullText LocationCityName LocationStateName LocationPostalCode OrganizationName";
+/// The words from which the names of all other elements of such a record are made. Any other word, as in
+/// `SuspensionStatus` or `MissingPerson`, may change what a status or a name means.
+const NEUTRAL: &str = "NLETS Response Data Vehicle Conveyance Item Registration Plate Driver License Identification \
+    Person Owner Organization Augmentation Name Birth Issue Effective Expiration Date Structured Address Location \
+    Street Status Description Text Code";
+/// The words that may stand between `NO` or `NOT` and the alert that it denies, as in `NO WANTS OR WARRANTS`.
+const FILLERS: &str = "WANT WANTS OR AND AS ACTIVE OUTSTANDING OPEN KNOWN CURRENT CURRENTLY LONGER REPORTED LISTED \
+    ARREST FELONY LOCAL STATE NCIC";
+const FILLERS_MAX: usize = 4;
 
 /// What a record is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -101,17 +110,30 @@ fn is_no_record(data: &Node, echoes: &[Vec<String>]) -> bool {
     phrases == 1
 }
 
-/// The word by which the reply reports a theft or a warrant.
-fn alert(data: &Node, all: &[String]) -> Option<&'static str> {
-    let is_denied = |at: usize| all[at.saturating_sub(2)..at].iter().any(|it| it == "NO" || it == "NOT");
+/// The words by which the reply reports a theft or a warrant.
+fn alerts(data: &Node, all: &[String]) -> Vec<&'static str> {
+    // `NO` also stands for "number", as in `PLATE NO 123 STOLEN`.
+    let is_denied = |at: usize| {
+        let before =
+            all[at.saturating_sub(FILLERS_MAX + 1)..at].iter().rfind(|it| !FILLERS.split(' ').any(|word| word == *it));
+        before.is_some_and(|it| it == "NO" || it == "NOT")
+    };
     let is_named = |node: &Node, alert: &str| {
         let is_set = !matches!(content(node).to_uppercase().as_str(), "" | "FALSE" | "0" | "N" | "NO");
         is_set && node.name.to_uppercase().contains(alert)
     };
-    ALERTS.into_iter().find(|alert| {
+    let is_reported = |alert: &&str| {
         all.iter().enumerate().any(|(at, word)| word == alert && !is_denied(at))
             || descendants(data).into_iter().any(|it| is_named(it, alert))
-    })
+    };
+    ALERTS.into_iter().filter(is_reported).collect()
+}
+
+fn is_neutral(mut name: &str) -> bool {
+    while let Some(rest) = NEUTRAL.split(' ').find_map(|word| name.strip_prefix(word)) {
+        name = rest;
+    }
+    name.is_empty()
 }
 
 /// Whether the reply is a record of this very number, with a valid status, and with nothing else but a description.
@@ -120,10 +142,10 @@ fn is_in_order(data: &Node, query: &Query, valid: &[String]) -> bool {
     let is_known = all.iter().all(|node| match node.line() {
         Some(status) if node.name.contains("Status") => {
             has_status = true;
-            valid.contains(&status.to_uppercase())
+            is_neutral(&node.name) && valid.contains(&status.to_uppercase())
         }
         Some(_) => DESCRIPTIVE.split(' ').any(|it| it == node.name),
-        None => !node.children.is_empty(),
+        None => !node.children.is_empty() && is_neutral(&node.name),
     });
     let is_asked = |node: &Node| {
         let code = match node.name.as_str() {
@@ -176,8 +198,10 @@ pub(crate) fn read(query: &Query, root: &Node, valid: &[String]) -> Result<Readi
         // It is not shown, as it was not asked for with a purpose.
         return Err(invalid("RapSheet", "is no reply to this kind of query"));
     }
-    let numbers = nics(data);
-    let Some(alert) = alert(data, &all).filter(|_| !has_trouble || !numbers.is_empty()) else {
+    let (numbers, alerts) = (nics(data), alerts(data, &all));
+    let count = |code: &str| all.iter().filter(|it| *it == code).count();
+    // Beside an error or a no-record phrase, an alert may only name the file that was searched.
+    let Some(&alert) = alerts.first().filter(|_| !has_trouble || !numbers.is_empty() || count("MKE") > 0) else {
         let category = match query.key() {
             "RQ" => Category::Registration,
             "DQ" => Category::Licence,
@@ -192,10 +216,10 @@ pub(crate) fn read(query: &Query, root: &Node, valid: &[String]) -> Result<Readi
     let is_vehicle = alert == "STOLEN" && matches!(query.key(), "RQ" | "IVQ");
     let mut hit = record(if is_vehicle { Category::StolenVehicle } else { Category::WantedPerson }, outline(data));
     // A denial lifts the whole hit, so a reply with several records gets no number by which to confirm it.
-    let kinds = all.iter().filter(|it| *it == "MKE").count();
+    let is_single = count("MKE") <= 1 && count("NIC") <= 1 && (alert != "STOLEN" || alerts.len() == 1);
     let mut holders = values(data, "ORI", |name| name == "OrganizationORIIdentification");
     holders.retain(|it| is_ori(it) && *it != query.header.from);
-    if let ([nic], 0..=1, 0..=1) = (&numbers[..], kinds, holders.len()) {
+    if let ([nic], true, 0..=1) = (&numbers[..], is_single, holders.len()) {
         hit.reference = match &values(data, "OCA", |name| name == "ActivityIdentification")[..] {
             [case] if case.len() <= 20 => format!("{nic}:{case}"),
             _ => nic.clone(),

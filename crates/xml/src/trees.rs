@@ -13,6 +13,7 @@ const DEPTH_MAX: usize = 32;
 const HEAD_BYTES_MAX: u64 = 64 * 1024;
 /// Stands for every element's name.
 const ANY: &str = "*";
+const LOOSE: &str = "a list holds text outside its entries";
 
 /// A reader that limits the bytes read between two resets, so that no token can exhaust memory.
 struct LimitedReader<R> {
@@ -108,6 +109,7 @@ impl<R: BufRead> Trees<R> {
     }
 
     /// Skips no element: enters the `containers`, whose names may be in any case, and reads every other one as a tree.
+    /// Text directly in a container below the root is an error, because it may be an entry that has lost its tags.
     pub fn within(input: R, containers: &'static [&'static str], bytes_max: usize) -> Self {
         Self { containers, ..Self::new(input, ANY, &[ANY], bytes_max) }
     }
@@ -128,7 +130,10 @@ impl<R: BufRead> Trees<R> {
             let event = self.reader.read_event_into(&mut self.buffer);
             let position = self.reader.buffer_position();
             let bad = |reason: String| Err((position, reason));
+            let is_in_list = stack.is_empty() && self.depth > 1 && !self.containers.is_empty();
             match event.map_err(|e| (position, e.to_string()))? {
+                Event::Text(text) if is_in_list && !text.xml10_content().trim().is_empty() => return bad(LOOSE.into()),
+                Event::CData(_) if is_in_list => return bad(LOOSE.into()),
                 Event::Start(tag) => {
                     self.depth += 1;
                     let name = tag.local_name();

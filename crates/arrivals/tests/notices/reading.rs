@@ -106,6 +106,12 @@ fn a_person_in_doubt_is_kept_with_a_problem() {
         ("Vaskovic", "Smith</LAST_NAME><LAST_NAME>Vaskovic", "LAST_NAME: is given twice"),
         ("Dorian", &"a".repeat(151), "FIRST_NAME: is too long"),
         ("S70455193", " ", "ID_NUM: is missing"),
+        ("S70455193", "n/a", "ID_NUM: is a placeholder"),
+        ("S70455193", "000000", "ID_NUM: is a placeholder"),
+        ("Dorian", "Unknown", "FIRST_NAME: is a placeholder"),
+        ("1984-11-23", "0001-01-01", "BIRTH_DT: is a placeholder"),
+        ("1984-11-23", "1900-01-01", "BIRTH_DT: is a placeholder"),
+        ("Vaskovic", "Mu\u{c3}\u{b1}oz", "LAST_NAME: has a character that was lost"),
     ];
     for (old, new, problem) in cases {
         let travellers = read(&ENOAD.replace(old, new)).travellers;
@@ -124,6 +130,10 @@ fn a_wrong_name_or_nesting_hides_nobody() {
     }
     assert!(!read(&ENOAD.replace(passenger, "<PERSON>Al Bo</PERSON>")).travellers[2].problems.is_empty());
     assert_eq!(read(&ENOAD.replace(passenger, "<NONCREW><LAST_NAME/></NONCREW>")).travellers.len(), 3);
+    assert!(!read(&ENOAD.replace(passenger, "<NONCREW LAST_NAME='Bo'/>")).travellers[2].problems.is_empty());
+    for loose in ["Bo, Al", &xml::escaped(passenger), &format!("<![CDATA[{passenger}]]>")] {
+        assert!(refusal(&ENOAD.replace(passenger, loose)).ends_with("text outside its entries"), "{loose}");
+    }
     let warnings = read(&ENOAD.replace("MIDDLE_NAME", "ALIAS")).warnings;
     assert_eq!(warnings, ["ALIAS: is no field of a person, and was not read"]);
 }

@@ -162,6 +162,34 @@ fn a_registration_is_checked_only_with_a_status_that_the_operator_accepts() {
 }
 
 #[test]
+fn a_name_or_status_in_an_unknown_element_is_not_understood() {
+    let with = |more: &str| about_car("valid-status = valid, active", &format!("{REGISTERED}{more}")).is_clear();
+    assert!(with("<Person><PersonName><PersonFullName>Al Bo</PersonFullName></PersonName></Person>"));
+    for other in [
+        "<SuspensionStatus>Active</SuspensionStatus>",
+        "<Revocation><Date>2030-01-02</Date></Revocation>",
+        "<MissingPerson><PersonFullName>Al Bo</PersonFullName></MissingPerson>",
+    ] {
+        assert!(!with(other), "{other}");
+    }
+}
+
+#[test]
+fn an_alert_is_a_hit_unless_it_is_denied() {
+    for (said, category) in [
+        ("NO WANTS OR WARRANTS", Category::Unread),
+        ("NO OPEN WARRANTS", Category::Unread),
+        ("NOT CURRENTLY REPORTED AS STOLEN", Category::Unread),
+        ("PLATE NO. ABC1234 STOLEN", Category::StolenVehicle),
+        ("NOT STOLEN. WANTED FOR HOMICIDE", Category::WantedPerson),
+        ("OK: NO RECORD\nTX: MKE/STOLEN VEHICLE", Category::StolenVehicle),
+    ] {
+        let answer = about_car("", &text(said));
+        assert_eq!((answer.records[0].category, answer.is_clear()), (category, false), "{said}");
+    }
+}
+
+#[test]
 fn a_stolen_vehicle_is_a_hit_that_its_holder_confirms_or_denies() {
     let answer = about_car("", &text(STOLEN));
     let hit = &answer.records[0];
@@ -176,8 +204,11 @@ fn a_stolen_vehicle_is_a_hit_that_its_holder_confirms_or_denies() {
     for unclear in ["CON/N", "CON/N.NIC/V123456780", "CON/N.CON/Y.NIC/V123456789", "NO RECORD NIC/V123456789"] {
         assert!(read(unclear).is_err(), "{unclear}");
     }
-    let two = about_car("", &text(&format!("{STOLEN}\nMKE/WANTED PERSON"))).records.remove(0);
-    assert!(Confirmation::new(&sender(""), "c-2", (&two.reference, &two.holder), &car(), "ann", true).is_err());
+    for second in ["MKE/WANTED PERSON", "OWNER HAS A STATE WARRANT", "NIC/V12345"] {
+        let two = about_car("", &text(&format!("{STOLEN}\n{second}"))).records.remove(0);
+        let request = Confirmation::new(&sender(""), "c-2", (&two.reference, &two.holder), &car(), "ann", true);
+        assert!(request.is_err(), "{second}");
+    }
 }
 
 #[test]

@@ -2,13 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::base::ids::{AgencyId, Epoch, RecordId, RequestId};
+use model::base::ids::{AgencyId, Epoch, GroupId, RecordId, RequestId};
 use model::base::limits::PAGE_MAX;
 use model::base::time::UnixMillis;
 use model::records::case::Day;
 use model::records::link::Link;
 use model::records::record::{Dataset, RecordHeader, RecordKind, Stamp};
 use model::records::retention::{Basis, Class, PurgeScope, Schedule, Term};
+use model::storage::tables::TIME;
+use raft::groups::Groups;
 use serde::{Deserialize, Serialize};
 
 use super::entries::Collection;
@@ -26,9 +28,11 @@ const MARGIN_MS: u64 = 60_000;
 const MANIFEST_DAYS: u16 = 30;
 
 /// A handover whose last page was released.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Handover {
     pub epoch: Epoch,
+    /// [`Self::count_time_settings`] when it ended.
+    pub time_settings: u64,
     pub dataset: Dataset,
     pub owner: AgencyId,
     pub rights: Rights,
@@ -73,6 +77,23 @@ impl Handover {
     /// The key of the handover that the purge with this request id deletes.
     pub fn order_key(order: RequestId) -> String {
         format!("order/{order}")
+    }
+
+    /// How often the cluster's time has been set.
+    pub fn count_time_settings(groups: &Groups) -> Result<u64> {
+        let record = groups.get(GroupId::Directory)?.read(|state| TIME.get(state.0, &()))?;
+        Ok(record.map_or(0, |record| record.settings))
+    }
+
+    /// Whether a record's time still shows if it was handed over. After a restore, or once the time has been set back,
+    /// a later version can have an earlier time.
+    pub fn is_current(&self, groups: &Groups) -> Result<bool> {
+        Ok(self.epoch == groups.router().epoch() && self.time_settings == Self::count_time_settings(groups)?)
+    }
+
+    /// Whether it began after `now`, so that the time was set back while it ran.
+    pub fn began_after(&self, now: UnixMillis) -> bool {
+        self.as_of > now.after(MARGIN_MS)
     }
 
     /// The terms of handed-over records. Replicas check each deletion against them, as they do in any purge.

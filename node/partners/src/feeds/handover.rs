@@ -133,8 +133,9 @@ impl FeedService {
         if is_complete {
             let (owner, rights, as_of) = (progress.owner.clone(), progress.rights.clone(), progress.as_of);
             let summary = body.summary.insert(progress.summary());
-            completed =
-                Some((summary.digest.clone(), Handover { epoch, dataset, owner, rights, as_of, requested: None }));
+            let time_settings = Handover::count_time_settings(&self.groups)?;
+            let handover = Handover { epoch, time_settings, dataset, owner, rights, as_of, requested: None };
+            completed = Some((summary.digest.clone(), handover));
             admitted.terms.push(Term { field: "digest".into(), value: summary.digest.clone() });
         } else {
             body.cursor = seal(&self.records, &progress)?;
@@ -148,7 +149,8 @@ impl FeedService {
 
     /// Stores what a deletion needs to know of a handover, once its digest is in the audit log.
     async fn remember_handover(&self, admitted: &Admitted, digest: &str, handover: &Handover) -> Result<(), ApiError> {
-        if !self.groups.get(GroupId::Directory)?.machine().level().has(Feature::HandoverDeletion) {
+        let level = self.groups.get(GroupId::Directory)?.machine().level();
+        if !level.has(Feature::HandoverDeletion) || handover.began_after(admitted.at) {
             return Ok(());
         }
         let mut batch = Batch::default();

@@ -56,12 +56,13 @@ impl RetentionService {
         }
         self.entries.catch_up(Handover::collection(), admitted.left()?).await?;
         let unknown = || {
-            let reason = "is not that of a handover that ended in the last 90 days and after the last restore";
+            let reason =
+                "is not that of a handover of the last 90 days, made since the last restore or setting of the time";
             Invalid::new("digest", reason.into())
         };
         let entry = self.entries.get(Handover::collection(), digest).await?.ok_or_else(unknown)?;
         let handover: Handover = entry.json()?;
-        if handover.epoch == self.groups.router().epoch() { Ok((entry, handover)) } else { Err(unknown().into()) }
+        if handover.is_current(&self.groups)? { Ok((entry, handover)) } else { Err(unknown().into()) }
     }
 
     async fn check_handover(
@@ -118,8 +119,14 @@ impl RetentionService {
         if !request.withdraw && valid_request(&handover, admitted).is_some_and(|first| first.by != *user) {
             let order = handover_order(&request)?;
             batch.check(collection, &entry.key, Expect::Version(entry.version));
+            // The copy is written before the order is checked, so it must never change what an earlier order deletes.
+            let (key, copy) = (Handover::order_key(id), Handover { requested: None, ..handover });
+            let earlier = self.entries.get(collection, &key).await?;
+            if earlier.as_ref().map(Entry::json::<Handover>).transpose()?.is_some_and(|other| other != copy) {
+                return Err(Invalid::new("request_id", "was already used for another handover".into()).into());
+            }
             let expires = Some(admitted.at.after(KEPT_MS));
-            batch.put_json(collection, &Handover::order_key(id), Expect::Any, &handover, expires)?;
+            batch.put_json(collection, &key, Expect::unchanged(earlier.as_ref()), &copy, expires)?;
             self.entries.write(batch, None, admitted.left()?).await?;
             return self.order_retention(DELETE, admitted, &request.request_id, order).await;
         }

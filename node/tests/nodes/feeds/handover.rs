@@ -1,7 +1,11 @@
 //! The handover of a dataset.
 
+use model::base::time::Clock;
+use model::cluster::time::TimeRecord;
+use model::storage::tables::TIME;
 use sha2::{Digest, Sha256};
 
+use super::sharing::store_in_directory;
 use super::*;
 use crate::cluster::PNG;
 use crate::interfaces::with;
@@ -158,4 +162,17 @@ fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
     assert_eq!(check()["statuses"], json!(["gone", "gone", "changed", "has-more", "held", "in-force", "unknown"]));
     ann.call("Subjects/Get", json!({"id": restricted}));
     assert_eq!(partner.names(&hub), ["Bo Later", "Cy Pictured", "Di Held"]);
+
+    // A request id stays with its handover, so that nobody can change what an order deletes.
+    let reused = with(order, json!({"request_id": hub.cluster.clock(1).new_id(), "schedule_version": 999}));
+    second.fails("Handovers/Delete", reused.clone(), "schedule_version");
+    let other = json!({"digest": digest_of_handover(&hub.system("ARCHIVE", "link"))});
+    let unnumbered = with(other.clone(), json!({"on": before["on"], "reason": "Moved"}));
+    assert_eq!(first.call("Handovers/Delete", unnumbered)["change"], "submitted");
+    second.fails("Handovers/Delete", with(reused, other), "another handover");
+
+    // Once the time has been set, a later edit can look older than the handover.
+    let set = TimeRecord { settings: 99, ..TimeRecord::first(hub.cluster.clock(1).now()) };
+    store_in_directory(&hub, TIME.put(&(), &set).unwrap());
+    second.fails("Handovers/Check", json!({"digest": digest}), "setting of the time");
 }

@@ -18,8 +18,13 @@ pub(super) fn store_memorandum(hub: &Hub, id: &str, changed: Value) {
     let (terms, stamp) = (with(terms, changed), json!({"by": "custodian", "at": now}));
     let memorandum =
         json!({"id": id, "terms": terms, "stage": "accepted", "drafted": stamp, "accepted": stamp, "version": 2});
+    store_in_directory(hub, Write::PutMemorandum(serde_json::from_value(memorandum).unwrap()));
+}
+
+/// Writes a row directly into every replica of the directory.
+pub(super) fn store_in_directory(hub: &Hub, write: Write) {
     let mut rows = Overlay::new(MemoryRows::EMPTY);
-    rows.write((0, Level::NEWEST), vec![Write::PutMemorandum(serde_json::from_value(memorandum).unwrap())]).unwrap();
+    rows.write((0, Level::NEWEST), vec![write]).unwrap();
     let batch = rows.into_batch();
     for node in 1..=3 {
         let directory = hub.cluster.node(node).groups().get(GroupId::Directory).unwrap();

@@ -95,11 +95,13 @@ impl RetentionWorker {
         Ok(true)
     }
 
-    /// The handover whose records a purge deletes, unless it has expired or was lost.
+    /// The handover whose records a purge deletes, unless it has expired, was lost or is no longer current.
     async fn handover_of(&self, purge: &Purge) -> Result<Option<Handover>> {
         self.entries.catch_up(Handover::collection(), DEADLINE).await?;
         let entry = self.entries.get(Handover::collection(), &Handover::order_key(purge.request)).await?;
-        entry.map(|entry| entry.json()).transpose()
+        let Some(entry) = entry else { return Ok(None) };
+        let handover: Handover = entry.json()?;
+        Ok(handover.is_current(&self.groups)?.then_some(handover))
     }
 
     /// Reads the next page and re-encrypts what it must. Returns at least one step, and where the last leaves the cursor.

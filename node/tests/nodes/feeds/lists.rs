@@ -2,6 +2,7 @@
 
 use super::sharing::store_memorandum;
 use super::*;
+use crate::cluster::eventually;
 
 const READING: [model::access::function::Function; 4] = [PrimaryQuery, SubjectQuery, RecordView, RecordList];
 
@@ -45,6 +46,7 @@ fn f1_f79_a_granted_list_opens_nothing_else_and_hidden_records_still_refer() {
         ("watcher", General, &READING, &[Dataset::Bci]),
         ("consul", General, &READING, &[Dataset::Bci]),
         ("border", General, &READING, &[Dataset::Bci]),
+        ("auditor", General, &[AuditRead], Dataset::ALL),
     ]);
     hub.agree("DOS", "isa", json!({}));
     let watched = receive(&hub, "wls", "lookout", lookout("Ivo Brandt"));
@@ -63,6 +65,11 @@ fn f1_f79_a_granted_list_opens_nothing_else_and_hidden_records_still_refer() {
     assert_eq!([found(&watcher), found(&consul), found(&border)], [json!([watched]), json!([passport]), json!([])]);
     assert_eq!([hits(&watcher, "Ivo Brandt"), hits(&watcher, "Mira Okonkwo")], [json!([watched]), json!([])]);
     assert_eq!(hits(&consul, "Ivo Brandt"), json!([]));
+    // The audit log has the match that the grant does not open.
+    let missed = watcher.call("Screening/Screen", json!({"name": "Mira Okonkwo", "freshness": "linearizable"}));
+    let (auditor, read) = (hub.user("auditor"), json!({"receipt": missed["audit"]["receipt"]}));
+    let event = eventually(|| auditor.try_call("Audit/Read", read.clone()).ok()?["events"].get(0).cloned());
+    assert_eq!(each(&event["denied"], "id"), json!([wanted]));
     assert_eq!(each(&watcher.call("Lookouts/List", json!({}))["lookouts"], "id"), json!([watched]));
     watcher.call("Lookouts/Get", json!({"id": watched}));
     watcher.fails("Lookouts/Get", json!({"id": wanted}), "no-record");

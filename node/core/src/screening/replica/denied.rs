@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::access::admit::Hidden;
+use model::access::grants::visible;
 use model::audit::denied::DeniedRecord;
 use model::base::ids::RecordId;
 use model::base::limits::DENIED_MAX;
 use model::records::record::StoredRecord;
 use model::screening::screen::Score;
 use raft::storage;
-use search::{Best, Candidate, IndexError, Lead, Leads, Views};
+use search::{Best, Candidate, IndexError, Lead, Leads, Sought, Views};
 use tokio::time::Instant;
 
 use super::hits::{Judged, Judging, Source};
@@ -32,10 +33,17 @@ pub(super) fn denied(
     let (mut denied, mut best, mut seen) = (Vec::new(), Best::new(DENIED_MAX), BTreeSet::new());
     let has_time_left = || Instant::now() < until;
     for (mut judging, leads) in Judging::all(screening, &sources[0].judge.tables).into_iter().zip(leads) {
+        // The index offers all of an owner's level 1 lookouts to a caller who was granted one of its lists.
+        let may_be_hidden = |lead: &&Lead| match screening.visibility.sought() {
+            Sought::Of(grants) => grants.has_lists() && !visible(grants, leads.labels(lead)),
+            Sought::All => false,
+        };
+        let offered = Vec::from_iter(leads.shown.iter().filter(may_be_hidden).copied());
         for (group, source) in sources.iter().enumerate() {
             let hidden = leads
                 .hidden
                 .iter()
+                .chain(&offered)
                 .filter(|lead| lead.group == group && source.queued.binary_search(&lead.id).is_err());
             let hidden: BTreeMap<RecordId, Lead> = hidden.map(|lead| (lead.id, *lead)).collect();
             let mut found: Vec<Candidate> = hidden.values().copied().map(Candidate::from).collect();

@@ -1,6 +1,9 @@
 //! The photograph of a person, as partner interfaces receive and send it (decision 165).
 
+use std::time::Duration;
+
 use access::{Act, Object};
+use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::command::Outcome;
 use model::records::image::Image;
@@ -12,6 +15,19 @@ use crate::runtime::error::ApiError;
 
 /// The caption of a received photograph. Only an image whose caption starts with this word is sent to partners.
 const FACE: &str = "Face";
+/// With less time left no conversion starts, so that the call can still answer for the other items.
+const LEFT_MIN: Duration = Duration::from_secs(2);
+
+/// A conversion that is too slow or fails is the image's fault. As an error of the call, it would make the gateway
+/// repeat the batch for ever, and hold up every later lookout.
+fn as_fault_of_image(error: ApiError) -> ApiError {
+    match error {
+        ApiError::Deadline | ApiError::Internal(_) => {
+            Invalid::new("content", "could not be converted from JPEG 2000 in time".into()).into()
+        }
+        other => other,
+    }
+}
 
 fn is_face(image: &Image) -> bool {
     image.caption.split(|c: char| !c.is_alphanumeric()).next().is_some_and(|word| word.eq_ignore_ascii_case(FACE))
@@ -55,7 +71,10 @@ impl ImageService {
         let (mut outdated, caller) = (self.faces(id).await?, &admitted.caller.user);
         outdated.retain(|(stored, _)| stored.header.updated.by == *caller);
         if !content.is_empty() {
-            let (content, _) = self.to_store(admitted, content).await?;
+            if portrait::is_jpeg2000(&content) && admitted.left()? < LEFT_MIN {
+                return Err(as_fault_of_image(ApiError::Deadline));
+            }
+            let (content, _) = self.to_store(admitted, content).await.map_err(as_fault_of_image)?;
             let (image, count) = (Image::of(id, FACE, &content)?, outdated.len());
             outdated.retain(|(_, other)| other.sha256 != image.sha256);
             if outdated.len() == count {
@@ -69,5 +88,17 @@ impl ImageService {
             drop(Box::pin(self.detach_from(admitted, DETACH, self.gate.request_id(), &record, stored.header)).await?);
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_conversion_refuses_only_its_item() {
+        for error in [ApiError::Deadline, ApiError::Internal("a decoder failed".into())] {
+            assert!(matches!(as_fault_of_image(error), ApiError::Invalid(_)));
+        }
     }
 }

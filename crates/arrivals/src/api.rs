@@ -33,6 +33,7 @@ fn traveller_to(it: Traveller) -> v1::ManifestTraveller {
     v1::ManifestTraveller {
         surname: it.surname,
         given_names: it.given_names,
+        other_names: it.other_names,
         birth_date: it.birth_date,
         sex: it.sex,
         nationality: it.nationality,

@@ -79,6 +79,11 @@ impl<'a> Fields<'a> {
         value.chars().take(VALUE_CHARS_MAX).collect()
     }
 
+    /// Every value at a path that is not empty.
+    pub fn values(&self, path: &str) -> Vec<String> {
+        self.at(path).into_iter().filter_map(Node::line).map(|it| it.chars().take(VALUE_CHARS_MAX).collect()).collect()
+    }
+
     /// The first of several values that is not empty.
     pub fn any(&mut self, paths: &[&str]) -> String {
         paths.iter().map(|path| self.text(path)).find(|value| !value.is_empty()).unwrap_or_default()

@@ -57,6 +57,8 @@ pub struct Journey {
 pub struct Traveller {
     pub surname: String,
     pub given_names: String,
+    /// Further names in the same element, as when two persons were merged. They are screened too.
+    pub other_names: Vec<String>,
     pub birth_date: String,
     pub sex: String,
     pub nationality: String,

@@ -8,6 +8,8 @@ const PLACEHOLDERS: [&str; 7] = ["TBA", "TBD", "TBN", "NTBA", "NONAME", "UNKNOWN
 const NO_NUMBER: [&str; 4] = ["NA", "NONE", "NIL", "PENDING"];
 /// Programs write this day or an earlier one for a date that is not set.
 const UNSET_DATE: &str = "1900-01-01";
+/// The API's limit.
+const OTHER_NAMES_MAX: usize = 8;
 
 /// Where a format has the fields of an identity.
 pub struct Identity {
@@ -47,7 +49,24 @@ impl Identity {
             _ => "",
         };
         let given_names = joined(&given, " ");
-        Traveller { surname, given_names, birth_date, sex: sex.into(), nationality, ..Traveller::default() }
+        let (other_names, sex) = (self.other_names(fields), sex.into());
+        Traveller { surname, given_names, other_names, birth_date, sex, nationality, ..Traveller::default() }
+    }
+
+    /// The names after the first, paired by position. A surname or first name that is given once is shared.
+    fn other_names(&self, fields: &Fields) -> Vec<String> {
+        let [first, middle, last] = [self.first_name, self.middle_name, self.surname].map(|it| fields.values(it));
+        let name = |at: usize| {
+            let parts = [first.get(at).or(first.last()), middle.get(at), last.get(at).or(last.last())];
+            joined(&parts.map(|it| it.cloned().unwrap_or_default()), " ")
+        };
+        let mut names = Vec::new();
+        for name in (0..first.len().max(middle.len()).max(last.len())).map(name) {
+            if names.len() <= OTHER_NAMES_MAX && !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        names.into_iter().skip(1).collect()
     }
 }
 

@@ -159,7 +159,7 @@ fn bytes_of(it: &Traveller) -> usize {
     let identity = [&it.surname, &it.given_names, &it.birth_date, &it.sex, &it.nationality, &it.residence];
     let trip = [&it.locator, &it.cabin, &it.embarkation, &it.debarkation, &it.address];
     let documents = it.documents.iter().flat_map(|it| [&it.number, &it.country, &it.expires]);
-    let values = identity.into_iter().chain(trip).chain(documents).chain(&it.problems);
+    let values = identity.into_iter().chain(trip).chain(documents).chain(&it.other_names).chain(&it.problems);
     // The role and the kinds of the documents are short codes.
     values.map(|value| value.len() + FRAMING_BYTES).sum::<usize>() + 16 * (1 + it.documents.len())
 }

@@ -12,7 +12,7 @@ use fe2o3_amqp::link::delivery::DeliveryInfo;
 use fe2o3_amqp::link::{CreditMode, RecvError};
 use fe2o3_amqp::sasl_profile::SaslProfile;
 use fe2o3_amqp::session::SessionHandle;
-use fe2o3_amqp::types::definitions::{Error, SenderSettleMode};
+use fe2o3_amqp::types::definitions::SenderSettleMode;
 use fe2o3_amqp::types::messaging::{
     AmqpValue, Body, Data, Header, Message, Outcome, Properties, Source, Target, TerminusDurability,
 };
@@ -31,6 +31,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const IDLE_TIMEOUT_MS: u32 = 60_000;
 /// Tells brokers that also have topics, such as IBM MQ, that an address is a queue.
 const QUEUE: &str = "queue";
+/// The most that is buffered. It is above every format's limit, so that most oversized messages can be set aside.
+const RECEIVED_BYTES_MAX: u64 = 32 << 20;
 
 /// Dropping it closes the connection, and the broker takes back unsettled messages.
 struct Broker {
@@ -75,7 +77,13 @@ pub enum Content {
         returns: u32,
     },
     Other(Box<Body<Value>>),
-    Undecodable,
+}
+
+/// What a queue holds next.
+pub enum Next {
+    Message(DeliveryInfo, Content),
+    /// Why the message cannot be received. The library does not give its bytes, so it stays with the broker.
+    Stuck(String),
 }
 
 impl Content {
@@ -108,6 +116,7 @@ impl Inbox {
             .name(unique_name(link))
             .source(source)
             .sender_settle_mode(SenderSettleMode::Unsettled)
+            .max_message_size(RECEIVED_BYTES_MAX)
             .auto_accept(false)
             .credit_mode(CreditMode::Auto(1))
             .attach(&mut broker.session);
@@ -120,24 +129,26 @@ impl Inbox {
     }
 
     /// Waits for a message. It may be cancelled without losing one.
-    pub async fn next(&mut self) -> Result<(DeliveryInfo, Content), Fault> {
+    pub async fn next(&mut self) -> Result<Next, Fault> {
         match self.receiver.recv::<Body<Value>>().await {
             Ok(delivery) => {
                 let (delivery, message) = delivery.into_parts();
-                Ok((delivery, Content::of(message)))
+                Ok(Next::Message(delivery, Content::of(message)))
             }
-            Err(RecvError::MessageDecode(error)) => Ok((error.info, Content::Undecodable)),
+            Err(RecvError::MessageDecode(error)) => {
+                // Unlike a lost connection, a release does not count as a failed delivery.
+                in_time(self.receiver.release(error.info)).await?;
+                Ok(Next::Stuck("is not valid AMQP 1.0".into()))
+            }
+            Err(RecvError::MessageSizeExceeded(_)) => {
+                Ok(Next::Stuck(format!("is larger than {} MiB", RECEIVED_BYTES_MAX >> 20)))
+            }
             Err(error) => Err(Fault::Broker(error.to_string())),
         }
     }
 
     pub async fn accept(&self, delivery: DeliveryInfo) -> Result<(), Fault> {
         in_time(self.receiver.accept(delivery)).await
-    }
-
-    /// Leaves a message to the broker's handling of dead letters.
-    pub async fn reject(&self, delivery: DeliveryInfo) -> Result<(), Fault> {
-        in_time(self.receiver.reject(delivery, None::<Error>)).await
     }
 }
 
@@ -232,7 +243,7 @@ mod tests {
     fn data_sections_binary_and_strings_give_their_bytes() {
         let bytes = |body: Body<Value>| match Content::of(Message::builder().body(body).build()) {
             Content::Bytes { body, .. } => Some(body.to_vec()),
-            Content::Other(_) | Content::Undecodable => None,
+            Content::Other(_) => None,
         };
         for body in [
             Body::Data(vec![Data::from(b"a".to_vec()), Data::from(b"b".to_vec())].into()),

@@ -79,7 +79,7 @@ fn a_social_security_number_is_not_written_as_a_field() {
 #[test]
 fn a_booking_becomes_a_lookout_or_subject_and_names_what_it_skips() {
     let Item { reference, version, data, .. } = read(&booking(), "lookout").expect("valid");
-    assert_eq!((reference.as_str(), version), ("fbi:123456AB7", 20_300_102_000_000));
+    assert_eq!((reference.as_str(), version), ("WVFBI0000:TCN_1", 1));
     let expected = json!({
         "subject": "person", "action": "refer", "reason": "Warrant", "sex": "male", "birth_dates": ["1970-01"],
         "names": [{"kind": "primary", "full": "IVO JOSE BRANDT", "family": "BRANDT", "given": "IVO JOSE"},
@@ -94,6 +94,16 @@ fn a_booking_becomes_a_lookout_or_subject_and_names_what_it_skips() {
     assert_eq!(subject["person"], json!({"sex": "male", "birth_dates": ["1970-01"]}));
     let saved = ["\u{feff}".as_bytes(), &booking(), b"\r\n"].concat();
     assert_eq!(read(&saved, "lookout"), read(&booking(), "lookout"));
+}
+
+#[test]
+fn a_later_booking_does_not_replace_an_earlier_one() {
+    let whole = booking();
+    let mut later = Transaction::read(&whole).expect("valid");
+    later.header.fields.insert(9, vec![vec!["TCN 2".into()]]);
+    later.header.fields.insert(5, vec![vec!["29990101".into()]]);
+    let item = read(&later.write(), "lookout").expect("valid");
+    assert_eq!((item.reference.as_str(), item.version), ("WVFBI0000:TCN_2", 1));
 }
 
 #[test]
@@ -121,6 +131,9 @@ fn a_fault_names_its_field_and_cause() {
         (transaction(&[name], &[Record::new(2)]), "1.003: must list exactly one"),
         (transaction(&[(14, "1A")], &[]), "2.018: is missing"),
         (transaction(&[name, (22, "1970-1-2")], &[]), "2.022: must be YYYYMMDD"),
+        (transaction(&[(703, "delete")], &[]), "2.701: is needed to delete"),
+        (transaction(&[(14, "1A"), (703, "delete")], &[]), "2.701: is needed to delete"),
+        (transaction(&[name, (701, "W-1")], &[]), "2.702: is needed with 2.701"),
         (transaction(&[name, (703, "remove")], &[]), "2.703: must be upsert or delete"),
     ] {
         let found = read(&message, "lookout").expect_err(error);
@@ -179,7 +192,7 @@ fn outside_nistitl_reads_ours_and_we_read_its() {
 
     let theirs = read(&peer("write", PNG), "lookout").expect("valid");
     let data = theirs.data.expect("valid");
-    assert_eq!(json!([theirs.reference, data["names"][0]["full"]]), json!(["fbi:123456AB7", "IVO JOSE MUÑOZ"]));
+    assert_eq!(json!([theirs.reference, data["names"][0]["full"]]), json!(["WVFBI0000:TCN0000001", "IVO JOSE MUÑOZ"]));
     assert_eq!(json!([data["birth_dates"], data["photograph"]]), json!([["1970-01-02", "1971"], STANDARD.encode(PNG)]));
     assert_eq!(data["remarks"], "Not imported from the transaction: type-4 records (1).");
 }

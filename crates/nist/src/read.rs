@@ -58,41 +58,32 @@ impl Item {
             "delete" => None,
             _ => return Err(Error::at(2, OPERATION, "must be upsert or delete")),
         };
-        let header = &transaction.header;
-        Ok(Self { data_type, reference: reference(header, text)?, version: version(header, text)?, data })
+        let (reference, version) = identity(&transaction.header, text, data.is_none())?;
+        Ok(Self { data_type, reference, version, data })
     }
 }
 
-/// The case number is no reference, because several people can share it and would replace each other.
-fn reference(header: &Record<'_>, text: &Record<'_>) -> Result<String, Error> {
-    match (text.value(REFERENCE), Vec::from_iter(text.values(FBI_NUMBER)).as_slice(), header.value(9)) {
-        (Some(reference), ..) => Ok(reference.into()),
-        (None, [number], _) if number.bytes().all(|it| it.is_ascii_alphanumeric()) && !is_placeholder(number) => {
-            Ok(format!("fbi:{}", number.to_ascii_uppercase()))
+/// The reference and version. Only a sender that gives both replaces or deletes a record: a later booking under the same
+/// FBI number may lack an earlier one's aliases, and the dates of transactions can be equal or wrong.
+fn identity(header: &Record<'_>, text: &Record<'_>, is_deletion: bool) -> Result<(String, u64), Error> {
+    let version = text.value(VERSION).map(str::parse::<u64>).transpose();
+    let version = version.map_err(|_| Error::at(2, VERSION, "must be a whole number"))?;
+    match text.value(REFERENCE) {
+        Some(reference) => {
+            Ok((reference.into(), version.ok_or_else(|| Error::at(2, VERSION, "is needed with 2.701"))?))
         }
-        (None, _, Some(control)) => Ok(format!("{}:{control}", header.value(8).unwrap_or_default()).replace(' ', "_")),
-        (None, _, None) => Err(Error::at(1, 9, "is missing")),
+        None if is_deletion => Err(Error::at(2, REFERENCE, "is needed to delete a record")),
+        None => {
+            let control = header.value(9).ok_or_else(|| Error::at(1, 9, "is missing"))?;
+            let reference = format!("{}:{control}", header.value(8).unwrap_or_default());
+            Ok((reference.replace(' ', "_"), version.unwrap_or(1)))
+        }
     }
 }
 
 /// Whether a number stands for "unknown", such as `000000000` or `NONE`.
 fn is_placeholder(number: &str) -> bool {
     !number.bytes().any(|it| (b'1'..=b'9').contains(&it)) || number.bytes().all(|it| it == b'9')
-}
-
-/// Without a version of its own, the time of the transaction as `YYYYMMDDhhmmss`.
-fn version(header: &Record<'_>, text: &Record<'_>) -> Result<u64, Error> {
-    let digits = |text: &str, count| text.parse::<u64>().ok().filter(|_| text.len() == count);
-    match (text.value(VERSION), header.value(14)) {
-        (Some(version), _) => version.parse().map_err(|_| Error::at(2, VERSION, "must be a whole number")),
-        (None, Some(time)) => {
-            digits(time.trim_end_matches(['Z', 'z']), 14).ok_or_else(|| Error::at(1, 14, "must be YYYYMMDDhhmmssZ"))
-        }
-        (None, None) => {
-            let day = header.value(5).and_then(|day| digits(day, 8));
-            day.map(|day| day * 1_000_000).ok_or_else(|| Error::at(1, 5, "must be YYYYMMDD"))
-        }
-    }
 }
 
 fn data(transaction: &Transaction<'_>, text: &Record<'_>, is_lookout: bool) -> Result<Data, Error> {

@@ -28,6 +28,8 @@ const NEUTRAL: &str = "NLETS Response Data Vehicle Conveyance Item Registration 
 const FILLERS: &str = "WANT WANTS OR AND AS ACTIVE OUTSTANDING OPEN KNOWN CURRENT CURRENTLY LONGER REPORTED LISTED \
     ARREST FELONY LOCAL STATE NCIC";
 const FILLERS_MAX: usize = 4;
+/// The attributes that only give structure.
+const STRUCTURAL: [&str; 5] = ["id", "ref", "key", "version", "schemaLocation"];
 
 /// What a record is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -160,16 +162,35 @@ fn is_in_order(data: &Node, query: &Query, valid: &[String]) -> bool {
     is_known && has_status && all.into_iter().any(is_asked)
 }
 
+/// A line for each attribute that could carry a status. Prefixes are not kept, so a namespace is known by its value.
+fn unknown_attributes(root: &Node) -> String {
+    let is_known = |name: &str, value: &str| {
+        let is_uri = ["http://", "https://", "urn:"].iter().any(|it| value.starts_with(it));
+        STRUCTURAL.contains(&name) || name == "xmlns" || (is_uri && !name.to_lowercase().contains("status"))
+    };
+    let all = descendants(root).into_iter().flat_map(|node| &node.attributes);
+    let unknown = all.filter(|(name, value)| !is_known(name, value));
+    Vec::from_iter(unknown.map(|(name, value)| format!("{name}: {value}\n"))).concat()
+}
+
 pub(crate) fn read(query: &Query, root: &Node, valid: &[String]) -> Result<Reading, Error> {
     let (from, data) = query.header.reply(root)?;
-    if is_no_record(data, &query.echoes) {
+    let mut reading = read_data(query, &from, data, &unknown_attributes(root), valid)?;
+    if query.header.to == ALL_STATES && !from.starts_with(ALL_STATES) {
+        reading.doubt.get_or_insert_with(|| invalid("the reply", "is from one state, but all were asked"));
+    }
+    Ok(reading)
+}
+
+fn read_data(query: &Query, from: &str, data: &Node, attributes: &str, valid: &[String]) -> Result<Reading, Error> {
+    if attributes.is_empty() && is_no_record(data, &query.echoes) {
         return Ok(Reading::default());
     }
     let record = |category, text: String| Record {
         subject: query.subject,
         category,
         reference: format!("{}-{}", query.key(), tag(&format!("{from} {text}"))),
-        holder: from.clone(),
+        holder: from.into(),
         dangerous: has_phrase(&words(&text), "ARMED AND DANGEROUS"),
         text,
     };
@@ -177,7 +198,7 @@ pub(crate) fn read(query: &Query, root: &Node, valid: &[String]) -> Result<Readi
     let has_trouble = TROUBLE.iter().chain(&NO_RECORD).any(|it| has_phrase(&all, it));
     let doubt = |cause| Some(invalid("the reply", cause));
     let unread = || Reading {
-        records: vec![record(Category::Unread, outline(data))],
+        records: vec![record(Category::Unread, format!("{attributes}{}", outline(data)))],
         doubt: doubt("is not understood: read it"),
         state_ids: Vec::new(),
     };
@@ -207,7 +228,7 @@ pub(crate) fn read(query: &Query, root: &Node, valid: &[String]) -> Result<Readi
             "DQ" => Category::Licence,
             _ => return Ok(unread()),
         };
-        let is_plain = !has_trouble && !ALERTS.iter().any(|it| has_phrase(&all, it));
+        let is_plain = attributes.is_empty() && !has_trouble && !ALERTS.iter().any(|it| has_phrase(&all, it));
         if !is_plain || !is_in_order(data, query, valid) {
             return Ok(unread());
         }

@@ -121,6 +121,15 @@ fn a_person_in_doubt_is_kept_with_a_problem() {
 }
 
 #[test]
+fn the_second_of_two_merged_persons_is_another_name() {
+    assert!(read(ENOAD).travellers.iter().all(|it| it.other_names.is_empty()));
+    let second = "Vaskovic</LAST_NAME><FIRST_NAME>Dorian</FIRST_NAME><FIRST_NAME>Ann</FIRST_NAME><LAST_NAME>Smith";
+    let merged = read(&ENOAD.replace("Vaskovic", second)).travellers.remove(1);
+    assert!(merged.surname == "Vaskovic" && !merged.problems.is_empty());
+    assert!(merged.other_names.contains(&"Ann Smith".to_string()), "{merged:?}");
+}
+
+#[test]
 fn a_wrong_name_or_nesting_hides_nobody() {
     let passenger = element(ENOAD, "NONCREW");
     let nested = ENOAD.replace(passenger, "").replacen("</CREW>", &format!("{passenger}</CREW>"), 1);

@@ -69,6 +69,10 @@ fn answer(answer: nlets::Answer, subjects: usize, is_history: bool) -> v1::Partn
             }
         }
     }
+    let is_cut = |it: &v1::PartnerHit| it.category == nlets::Category::Unread.code() && it.summary.ends_with("[cut]");
+    if fitted.hits.iter().any(is_cut) {
+        gaps.insert("a reply that is not understood was cut: ask its sender for the rest".into());
+    }
     if !gaps.is_empty() {
         gaps.extend(Some(std::mem::take(&mut fitted.detail)).filter(|it| !it.is_empty()));
         fitted.detail = Vec::from_iter(gaps).join("; ");
@@ -166,6 +170,15 @@ mod tests {
         let long = answer(history("ж".repeat(HISTORY_BYTES_MAX)), 1, true);
         let summary = &long.hits[0].summary;
         assert!(long.status == "partial" && summary.len() <= HISTORY_BYTES_MAX && summary.ends_with("[cut]"));
+    }
+
+    #[test]
+    fn a_reply_that_is_not_understood_says_if_it_is_cut() {
+        for (bytes, is_cut) in [(TEXT_BYTES_MAX, false), (TEXT_BYTES_MAX + 1, true)] {
+            let mut said = history("a".repeat(bytes));
+            said.records[0].category = nlets::Category::Unread;
+            assert_eq!(answer(said, 1, false).detail.contains("was cut"), is_cut);
+        }
     }
 
     #[test]

@@ -63,9 +63,19 @@ async fn submit(link: &Link, folder: &Folder, outlet: &mut Outlet<'_>, entry: &E
     if entry.bytes > link.format.bytes_max() as u64 {
         return Ok(Some(too_large(link)));
     }
-    let _memory = link.gateway.memory.acquire_many(entry.bytes as u32).await;
+    // A partner's server sets the pace of a read, so the shared budget must not be held during one. An interface reads
+    // one file at a time, which bounds what is held outside the budget.
+    let reserve = || link.gateway.memory.acquire_many(entry.bytes as u32);
+    let early = if link.transport == Carriage::Sftp { None } else { Some(reserve().await) };
     match folder.read(entry).await {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => Ok(Some(error.to_string())),
-        body => process(link, outlet, body?.into()).await,
+        body => {
+            let body = body?;
+            let _memory = match early {
+                Some(memory) => memory,
+                None => reserve().await,
+            };
+            process(link, outlet, body.into()).await
+        }
     }
 }

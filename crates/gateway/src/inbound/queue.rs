@@ -7,11 +7,10 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use lapin::BasicProperties;
 use lapin::types::AMQPValue;
-use model::base::time::UnixMillis;
 
 use super::{process, report_kept, too_large};
 use crate::amqp::{Broker, in_time, short};
-use crate::amqp1::{Content, Inbox, Outbox};
+use crate::amqp1::{Content, Inbox, Next, Outbox};
 use crate::fault::Fault;
 use crate::link::{Link, id_of};
 use crate::outbound::Outlet;
@@ -53,7 +52,14 @@ pub async fn run_amqp1(link: &Link) -> Result<(), Fault> {
     let (mut inbox, mut outlet) = (Inbox::open(link).await?, Outlet::new(link));
     while let Some(next) = link.state.stop.run_until_cancelled(tokio::time::timeout(QUIET, inbox.next())).await {
         if let Ok(next) = next {
-            let (delivery, content) = next?;
+            let (delivery, content) = match next? {
+                Next::Message(delivery, content) => (delivery, content),
+                Next::Stuck(cause) => {
+                    let reason = format!("the next message {cause}, and holds up the queue; move it at the broker");
+                    report_kept(link, &format!("in the queue {}", link.declaration.queue), &reason).await?;
+                    return Err(Fault::Broker(reason));
+                }
+            };
             match content {
                 Content::Bytes { body, returns } => {
                     take(link, &mut outlet, body, returns.into(), || inbox.is_connected()).await?;
@@ -64,14 +70,6 @@ pub async fn run_amqp1(link: &Link) -> Result<(), Fault> {
                     Outbox::open(link, &rejected_queue(link)).await?.send_body(&id, None, *body).await?;
                     report(link, &id, "its body is neither data nor a string").await?;
                     inbox.accept(delivery).await?;
-                }
-                Content::Undecodable => {
-                    let reason = format!(
-                        "the message of {} is not valid AMQP 1.0",
-                        UnixMillis(link.gateway.now()).rfc3339_seconds()
-                    );
-                    report_kept(link, "only if the broker has a dead-letter queue", &reason).await?;
-                    inbox.reject(delivery).await?;
                 }
             }
         }

@@ -151,6 +151,27 @@ fn only_a_bare_no_record_answer_to_this_query_is_clear() {
 }
 
 #[test]
+fn one_state_does_not_answer_for_all() {
+    let unplaced = [Subject { plate: "ABC1234".into(), ..Subject::default() }];
+    for data in [text("NO RECORD"), REGISTERED.into()] {
+        for (from, is_clear) in [("NL0000000", true), ("TX0000000", false)] {
+            let switch = |query: &str| reply(query, &data).replace("NL0000000", from).into();
+            assert_eq!(run(&sender("valid-status = valid"), &unplaced, None, switch).is_clear(), is_clear, "{from}");
+        }
+    }
+}
+
+#[test]
+fn an_unknown_attribute_is_shown_and_not_understood() {
+    for (data, tag) in [(text("NO RECORD"), "<n2:ResponseText"), (REGISTERED.into(), "<Vehicle")] {
+        let with = |more| about_car("valid-status = valid", &data.replace(tag, &format!("{tag} {more}")));
+        assert!(with("xmlns:s='urn:s' s:id='a'").is_clear());
+        let answer = with("status='timeout'");
+        assert!(!answer.is_clear() && answer.records[0].text.starts_with("status: timeout"), "{answer:?}");
+    }
+}
+
+#[test]
 fn a_registration_is_checked_only_with_a_status_that_the_operator_accepts() {
     let accepted = "valid-status = valid, active";
     let answer = about_car(accepted, REGISTERED);

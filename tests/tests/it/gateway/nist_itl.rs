@@ -25,7 +25,7 @@ fn a_booking_is_passed_on_with_its_face_and_then_withdrawn() {
     for (name, fields) in [("bureau", vec![]), ("ident", vec!["names".into(), "photograph".into()])] {
         site.declare(v1::Interface { format: "nist-itl".into(), fields, ..lookouts(&site, name, "folder", name) });
     }
-    let booking = transaction("20300101", "2.018:BRANDT,IVO|2.022:19700102");
+    let booking = transaction("20300101", "2.018:BRANDT,IVO|2.022:19700102|2.701:W-1|2.702:1");
     site.drop_file("bureau", "cut.an2", &booking[..booking.len() - 1]);
     site.drop_file("bureau", "whole.an2", &booking);
     let _gateway = site.gateway();
@@ -38,6 +38,6 @@ fn a_booking_is_passed_on_with_its_face_and_then_withdrawn() {
         dead_letters(&site, "bureau").iter().any(|it| it.reason.contains("is cut short"))
     });
 
-    site.drop_file("bureau", "deletion.an2", transaction("20300102", "2.703:delete"));
+    site.drop_file("bureau", "deletion.an2", transaction("20300102", "2.701:W-1|2.702:2|2.703:delete"));
     until("the deletion is passed on", || count(&site.sent_files("ident"), "2.703:delete") > 0);
 }

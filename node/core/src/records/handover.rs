@@ -31,7 +31,7 @@ const MANIFEST_DAYS: u16 = 30;
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Handover {
     pub epoch: Epoch,
-    /// [`Self::count_time_settings`] when it ended.
+    /// [`Self::count_time_settings`] when it began.
     pub time_settings: u64,
     pub dataset: Dataset,
     pub owner: AgencyId,

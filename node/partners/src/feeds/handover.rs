@@ -6,7 +6,7 @@ use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::people::Agreement;
 use model::audit::event::{EventKind, Term};
-use model::base::codec::Stored;
+use model::base::codec::{self, CodecError, Stored};
 use model::base::error::Invalid;
 use model::base::ids::{AgencyId, AgreementId, Epoch, GroupId, RecordId, to_hex};
 use model::base::time::UnixMillis;
@@ -41,11 +41,24 @@ struct Progress {
     /// The last version that was sent.
     sent: Option<(RecordId, u64)>,
     totals: Totals,
+    /// [`Handover::count_time_settings`] when it began. Without it, no deletion can follow. It is absent below the
+    /// feature level of deletions, so that nodes of an earlier release can read the cursor.
+    #[serde(skip)]
+    time_settings: Option<u64>,
 }
 
 impl Stored for Progress {
     const TAG: u16 = 278;
     const VERSION: u8 = 1;
+
+    fn of_version(version: u8, payload: &[u8]) -> Option<Result<Self, CodecError>> {
+        let extended = |(progress, count): (Self, u64)| Self { time_settings: Some(count), ..progress };
+        (version == Self::VERSION + 1).then(|| codec::payload(payload).map(extended))
+    }
+
+    fn extension(&self) -> Option<Result<Vec<u8>, CodecError>> {
+        self.time_settings.as_ref().map(codec::bytes_of)
+    }
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -87,6 +100,9 @@ impl FeedService {
         let (log, epoch) = (ChangeLog(&self.groups), self.groups.router().epoch());
         let owner = self.handover_owner(&agreement, &request.owner)?;
         let rights = self.rights_under(admitted, &agreement)?;
+        let level = self.groups.get(GroupId::Directory)?.machine().level();
+        // Count before the starting time is read, so that no setting falls between the two unnoticed.
+        let time_settings = Handover::count_time_settings(&self.groups)?;
         let mut progress = match request.cursor.as_str() {
             "" => Progress {
                 epoch,
@@ -97,6 +113,7 @@ impl FeedService {
                 after: None,
                 sent: None,
                 totals: Totals::default(),
+                time_settings: level.has(Feature::HandoverDeletion).then_some(time_settings),
             },
             token => {
                 match open::<Progress>(&self.records, token).filter(|it| it.dataset == dataset && it.owner == owner) {
@@ -132,10 +149,17 @@ impl FeedService {
         let (mut admitted, mut completed) = (admitted.clone(), None);
         if is_complete {
             let (owner, rights, as_of) = (progress.owner.clone(), progress.rights.clone(), progress.as_of);
+            let handover = progress.time_settings.map(|time_settings| Handover {
+                epoch,
+                time_settings,
+                dataset,
+                owner,
+                rights,
+                as_of,
+                requested: None,
+            });
             let summary = body.summary.insert(progress.summary());
-            let time_settings = Handover::count_time_settings(&self.groups)?;
-            let handover = Handover { epoch, time_settings, dataset, owner, rights, as_of, requested: None };
-            completed = Some((summary.digest.clone(), handover));
+            completed = handover.map(|handover| (summary.digest.clone(), handover));
             admitted.terms.push(Term { field: "digest".into(), value: summary.digest.clone() });
         } else {
             body.cursor = seal(&self.records, &progress)?;
@@ -149,8 +173,7 @@ impl FeedService {
 
     /// Stores what a deletion needs to know of a handover, once its digest is in the audit log.
     async fn remember_handover(&self, admitted: &Admitted, digest: &str, handover: &Handover) -> Result<(), ApiError> {
-        let level = self.groups.get(GroupId::Directory)?.machine().level();
-        if !level.has(Feature::HandoverDeletion) || handover.began_after(admitted.at) {
+        if handover.began_after(admitted.at) {
             return Ok(());
         }
         let mut batch = Batch::default();
@@ -253,5 +276,40 @@ impl FeedService {
                 && self.gate.may_use(admitted, Function::Export)
         });
         if is_proven { Ok(agreement) } else { Err(ApiError::denied(Denial::Function)) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cursor_without_the_count_of_time_settings_keeps_the_released_layout() {
+        let owner = AgencyId::new("CBP").unwrap();
+        let rights = Rights {
+            agency: owner.clone(),
+            system: model::base::ids::UserId::new("link").unwrap(),
+            datasets: Default::default(),
+            levels: Default::default(),
+            classes: Default::default(),
+        };
+        let (epoch, dataset, as_of) = (serde_json::from_str("1").unwrap(), Dataset::Tecs, UnixMillis(5));
+        let mut progress = Progress {
+            epoch,
+            dataset,
+            owner,
+            rights,
+            as_of,
+            after: None,
+            sent: None,
+            totals: Totals::default(),
+            time_settings: None,
+        };
+        for (count, version) in [(None, 1), (Some(0), 2), (Some(300), 2)] {
+            progress.time_settings = count;
+            let bytes = codec::encode(&progress).unwrap();
+            let read: Progress = codec::decode(&bytes).unwrap();
+            assert_eq!((bytes[2], read.time_settings, read.as_of), (version, count, as_of));
+        }
     }
 }

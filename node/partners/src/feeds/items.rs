@@ -8,6 +8,7 @@ use model::base::ids::{AgencyId, RecordId};
 use model::base::time::UnixMillis;
 use model::records::case::{Case, CaseState, StepKind};
 use model::records::change_log::LoggedChange;
+use model::records::labels::Labels;
 use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use node_core::records::changes::Changes;
 use node_core::runtime::error::ApiError;
@@ -147,11 +148,19 @@ impl<'a> Items<'a> {
         self.link.declaration.fields.contains(PHOTOGRAPH)
     }
 
+    /// Images are not part of a list, so the rights must cover the record without the grant of one (decision 161).
+    fn opens_images(&self, header: &RecordHeader) -> bool {
+        self.scope.rights.open(header.level, &Labels::of(header), None)
+    }
+
     /// Sends a record again after one of its images has changed, because the record's own version stays the same.
     async fn add_image_change(&mut self, change: &LoggedChange, log: &mut Changes) -> Result<(), ApiError> {
         let Some(image) = log.newest(change).await? else { return Ok(()) };
         let Some(parent) = self.service.records.parents(&image)?.pop() else { return Ok(()) };
         let Some(record) = self.service.store.get(image.header.dataset, parent).await? else { return Ok(()) };
+        if !self.opens_images(&record.header) {
+            return Ok(());
+        }
         match self.revision(&self.scope, Some(&record)).await? {
             // A later revision of the record is sent for its own change, with the photograph.
             Some(revision) if has_photograph(revision.class.1) && revision.at <= change.at => {
@@ -203,7 +212,7 @@ impl<'a> Items<'a> {
     async fn upsert(&mut self, record: &StoredRecord, revision: Revision) -> Result<(), ApiError> {
         let mut data = Box::pin(self.service.item_data(self.link, record, revision)).await?;
         keep(&mut data, &self.link.declaration.paths());
-        if self.sends_photographs() && has_photograph(revision.class.1) {
+        if self.sends_photographs() && has_photograph(revision.class.1) && self.opens_images(&record.header) {
             let found = Box::pin(self.service.images.photograph_of(&record.header, photograph::BYTES_MAX)).await?;
             data[PHOTOGRAPH] = photograph::encode(&found.unwrap_or_default());
         }

@@ -23,6 +23,31 @@ fn not_stored(cause: &str) -> ApiError {
     Invalid::new(format!("data.{PHOTOGRAPH}"), format!("the record is stored, but not this field: {cause}")).into()
 }
 
+/// Turns a decision about a photograph into a refusal of its item. Errors that a retry can cure still fail the call.
+fn for_item(error: ApiError) -> ApiError {
+    use RefusalCode::{
+        AuditSplit, DecisionLapsed, DecisionRevoked, KeyReplaced, OutboxGap, RequestTooOld, StaleVersion, WrongGroup,
+    };
+    let is_temporary = |code| {
+        matches!(
+            code,
+            AuditSplit
+                | DecisionLapsed
+                | DecisionRevoked
+                | KeyReplaced
+                | OutboxGap
+                | RequestTooOld
+                | StaleVersion
+                | WrongGroup
+        )
+    };
+    match &error {
+        ApiError::Refused(refusal) if is_temporary(refusal.code) => error,
+        _ if error.is_refusal() => not_stored(&error.to_string()),
+        _ => error,
+    }
+}
+
 impl InterfaceService {
     /// Attaches the photograph of an item whose record is stored, so that a bad photograph never keeps a lookout from the
     /// lanes.
@@ -32,10 +57,27 @@ impl InterfaceService {
         }
         let content = photograph.as_str().and_then(|text| STANDARD.decode(text).ok());
         let content = content.ok_or_else(|| not_stored("it is not Base64"))?;
-        self.images.receive_photograph(&link.admitted, record, content).await.map_err(|error| match error {
-            ApiError::Invalid(invalid) => not_stored(&invalid.to_string()),
-            ApiError::Refused(refusal) if refusal.code == RefusalCode::Held => not_stored(&refusal.text),
-            other => other,
-        })
+        self.images.receive_photograph(&link.admitted, record, content).await.map_err(for_item)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::access::denial::Denial;
+    use model::base::error::Refusal;
+
+    use super::*;
+
+    #[test]
+    fn a_refused_photograph_refuses_only_its_item_and_an_outage_fails_the_call() {
+        let refused = |code| ApiError::from(Refusal::new(code, "refused"));
+        for error in [ApiError::denied(Denial::Function), refused(RefusalCode::Held), refused(RefusalCode::WrongState)]
+        {
+            assert!(matches!(for_item(error), ApiError::Invalid(it) if it.field == "data.photograph"));
+        }
+        for error in [ApiError::Deadline, refused(RefusalCode::WrongGroup), refused(RefusalCode::DecisionLapsed)] {
+            let code = error.code().to_string();
+            assert_eq!(for_item(error).code(), code);
+        }
     }
 }

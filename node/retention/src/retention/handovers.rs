@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use model::access::proposal::VALID_MS;
 use model::audit::event::{ChangeKind, EventKind};
 use model::base::error::{Invalid, Refusal, RefusalCode};
-use model::base::ids::RecordId;
+use model::base::ids::{RecordId, RequestId};
 use model::base::limits::PAGE_MAX;
 use model::base::text::bounded;
 use model::cluster::feature::Feature;
 use model::command::{Changed, Outcome};
 use model::records::case::Day;
 use model::records::record::{RecordHeader, Stamp};
+use model::storage::tables::PURGES;
 use node_core::audit::Released;
 use node_core::gate::Admitted;
 use node_core::records::entries::{Batch, Entry, Expect};
@@ -40,12 +41,40 @@ rpcs! { handovers_server::Handovers for RetentionService, |service, admitted, ca
         => service.delete_handover(admitted, it).await;
 } }
 
-/// The first person's request, unless it has lapsed.
-fn valid_request<'a>(handover: &'a Handover, admitted: &Admitted) -> Option<&'a Stamp> {
-    handover.requested.as_ref().filter(|first| admitted.at.since(first.at) < VALID_MS)
-}
-
 impl RetentionService {
+    /// The first person's request, unless it has lapsed or has already started a purge. The purge of the order
+    /// `repeated` does not count, so that an order can be sent again.
+    async fn valid_request(
+        &self,
+        admitted: &Admitted,
+        handover: &Handover,
+        repeated: Option<RequestId>,
+    ) -> Result<Option<Stamp>> {
+        let Some(first) = handover.requested.as_ref().filter(|first| admitted.at.since(first.at) < VALID_MS) else {
+            return Ok(None);
+        };
+        let orders = self.shards.directory(admitted, |state| {
+            let mut orders = Vec::new();
+            PURGES.scan(state.0).each(|_, purge| {
+                if purge.scope.is_handover() && Some(purge.request) != repeated {
+                    orders.push(purge.request);
+                }
+                true
+            })?;
+            Ok(orders)
+        });
+        let orders = orders.await?;
+        // Catch up after reading the directory, because an order's copy is written before its purge.
+        self.entries.catch_up(Handover::collection(), admitted.left()?).await?;
+        for order in orders {
+            let copy = self.entries.get(Handover::collection(), &Handover::order_key(order)).await?;
+            if copy.as_ref().map(Entry::json::<Handover>).transpose()?.as_ref() == Some(handover) {
+                return Ok(None);
+            }
+        }
+        Ok(Some(first.clone()))
+    }
+
     async fn completed_handover(&self, admitted: &Admitted, digest: &str) -> Result<(Entry, Handover)> {
         if !self.shards.directory(admitted, |state| state.level()).await?.has(Feature::HandoverDeletion) {
             let text = format!("deleting a handover needs feature level {}", Feature::HandoverDeletion.level());
@@ -76,7 +105,8 @@ impl RetentionService {
             ids.push(id.parse().map_err(|error: Invalid| Invalid::new("records", error.reason))?);
         }
         let (_, handover) = self.completed_handover(admitted, &request.digest).await?;
-        let requested_by = valid_request(&handover, admitted).map(|first| first.by.to_string()).unwrap_or_default();
+        let first = self.valid_request(admitted, &handover, None).await?;
+        let requested_by = first.map(|first| first.by.to_string()).unwrap_or_default();
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
         let (on, schedule_version) = (survey.on.to_string(), survey.schedule.version);
         let wanted = Vec::from_iter(ids.iter().map(|id| (handover.dataset, *id, None)));
@@ -116,17 +146,20 @@ impl RetentionService {
         let (id, user) = (request_id(&request.request_id)?, &admitted.caller.user);
         let (entry, mut handover) = self.completed_handover(admitted, &request.digest).await?;
         let (collection, mut batch) = (Handover::collection(), Batch::default());
-        if !request.withdraw && valid_request(&handover, admitted).is_some_and(|first| first.by != *user) {
+        let first = self.valid_request(admitted, &handover, Some(id)).await?;
+        if !request.withdraw && first.is_some_and(|first| first.by != *user) {
             let order = handover_order(&request)?;
             batch.check(collection, &entry.key, Expect::Version(entry.version));
             // The copy is written before the order is checked, so it must never change what an earlier order deletes.
-            let (key, copy) = (Handover::order_key(id), Handover { requested: None, ..handover });
+            // It includes the first person's request, which is used up once the purge exists.
+            let key = Handover::order_key(id);
+            let differs = |other: Handover| Handover { requested: handover.requested.clone(), ..other } != handover;
             let earlier = self.entries.get(collection, &key).await?;
-            if earlier.as_ref().map(Entry::json::<Handover>).transpose()?.is_some_and(|other| other != copy) {
+            if earlier.as_ref().map(Entry::json::<Handover>).transpose()?.is_some_and(differs) {
                 return Err(Invalid::new("request_id", "was already used for another handover".into()).into());
             }
             let expires = Some(admitted.at.after(KEPT_MS));
-            batch.put_json(collection, &key, Expect::unchanged(earlier.as_ref()), &copy, expires)?;
+            batch.put_json(collection, &key, Expect::unchanged(earlier.as_ref()), &handover, expires)?;
             self.entries.write(batch, None, admitted.left()?).await?;
             return self.order_retention(DELETE, admitted, &request.request_id, order).await;
         }

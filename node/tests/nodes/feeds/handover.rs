@@ -163,16 +163,36 @@ fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
     ann.call("Subjects/Get", json!({"id": restricted}));
     assert_eq!(partner.names(&hub), ["Bo Later", "Cy Pictured", "Di Held"]);
 
+    // The purge has used up the first request, so the second person cannot start another alone.
+    assert_eq!(check()["requested_by"], "");
+    assert_eq!(second.call("Handovers/Delete", order.clone())["change"], "submitted");
+    second.call("Handovers/Delete", with(order.clone(), json!({"withdraw": true})));
+    assert_eq!(first.call("Handovers/Delete", order.clone())["change"], "submitted");
+
     // A request id stays with its handover, so that nobody can change what an order deletes.
     let reused = with(order, json!({"request_id": hub.cluster.clock(1).new_id(), "schedule_version": 999}));
     second.fails("Handovers/Delete", reused.clone(), "schedule_version");
     let other = json!({"digest": digest_of_handover(&hub.system("ARCHIVE", "link"))});
+    // A request for one digest does not count for another.
+    assert_eq!(
+        [&check()["requested_by"], &second.call("Handovers/Check", other.clone())["requested_by"]],
+        ["first", ""]
+    );
     let unnumbered = with(other.clone(), json!({"on": before["on"], "reason": "Moved"}));
     assert_eq!(first.call("Handovers/Delete", unnumbered)["change"], "submitted");
     second.fails("Handovers/Delete", with(reused, other), "another handover");
 
     // Once the time has been set, a later edit can look older than the handover.
+    let archive = hub.system("ARCHIVE", "link");
+    let request = json!({"dataset": "tecs", "agreement": "isa", "owner": "CBP", "page_size": 1});
+    let mut page = archive.call("Feeds/HandOver", request.clone());
+    assert_ne!(page["cursor"], "");
     let set = TimeRecord { settings: 99, ..TimeRecord::first(hub.cluster.clock(1).now()) };
     store_in_directory(&hub, TIME.put(&(), &set).unwrap());
     second.fails("Handovers/Check", json!({"digest": digest}), "setting of the time");
+    // That also holds for a handover that was running.
+    while page["cursor"] != "" {
+        page = archive.call("Feeds/HandOver", with(request.clone(), json!({"cursor": page["cursor"]})));
+    }
+    second.fails("Handovers/Check", json!({"digest": page["summary"]["digest"]}), "setting of the time");
 }

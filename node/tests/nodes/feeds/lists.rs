@@ -110,3 +110,22 @@ fn f79_a_system_gets_a_granted_list_only_within_its_agreement() {
     let terms = json!({"functions": [SubjectQuery], "datasets": ["bci"], "levels": ["3"]});
     assert_eq!(hits(&hub.agree("FBI", "isa-2", terms), "Ivo Brandt"), json!([]));
 }
+
+#[test]
+fn a_feed_of_a_granted_list_has_no_photographs() {
+    let hub = hub();
+    hub.agree("DOS", "isa", json!({}));
+    let pictured = crate::interfaces::with(lookout("Ivo Brandt"), json!({"photograph": crate::cluster::PNG}));
+    let watched = receive(&hub, "wls", "lookout", pictured);
+    grant(&hub, "wls", json!([1, "FBI"]), json!([InterfaceExchange]));
+    let mut partner = Partner::of(&hub, &["lookout"], json!({"levels": ["3"]}));
+    hub.declare(json!({"name": "out", "partner": "FBI", "outbound": ["lookout"], "fields": ["names", "photograph"]}));
+    assert_eq!(partner.names(&hub), ["Ivo Brandt"]);
+    assert!(partner.copy[&watched.to_string()]["data"].get("photograph").is_none());
+
+    // Nor does the feed show that an image has changed.
+    let data = crate::interfaces::with(lookout("Ivo Brandt"), json!({"photograph": ""})).to_string();
+    let request = json!({"interface": "wls", "items": [{"reference": "1", "version": 1, "data": data}]});
+    hub.system("DOS", "link").call("Exchange/Receive", request);
+    assert_eq!(partner.drain(&hub), json!([]));
+}

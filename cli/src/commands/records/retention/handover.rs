@@ -21,7 +21,7 @@ use crate::context::Globals;
 const REMAINING: &str = "remaining.ndjson";
 
 const DELETE_HELP: &str = r#"Two people run the same command, each on a copy of the handover's directory. The second waits for the purge and checks every
-record. To continue a purge that was stopped, the second runs it again.
+record. To continue a purge that was stopped, both run it again.
 
 Example:
   portcullis record retention delete-handover seacats --reason 'Migrated to the archive'

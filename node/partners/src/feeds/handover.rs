@@ -293,7 +293,7 @@ mod tests {
             levels: Default::default(),
             classes: Default::default(),
         };
-        let (epoch, dataset, as_of) = (serde_json::from_str("1").unwrap(), Dataset::Tecs, UnixMillis(5));
+        let (epoch, dataset, as_of) = (Epoch([1; 16]), Dataset::Tecs, UnixMillis(5));
         let mut progress = Progress {
             epoch,
             dataset,

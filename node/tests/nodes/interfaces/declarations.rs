@@ -79,6 +79,6 @@ fn a_gateway_gets_the_declared_dialects_and_two_interfaces_cannot_share_an_sftp_
 fn a_cluster_at_level_14_refuses_a_dialect() {
     let cluster = Cluster::at_level(model::cluster::level::Level::NATIONAL);
     let ships = declaration(json!({"name": "ships", "partner": "ATF", "inbound": ["apis"], "format": "enoad"}));
-    let manager = crate::cluster::user::User::of(&cluster, "manager", "CBP");
+    let manager = crate::cluster::User::of(&cluster, "manager", "CBP");
     manager.fails("Interfaces/Put", json!({"interface": ships}), "level 15");
 }

@@ -215,5 +215,7 @@ features! {
         PortalIdleLimits,
         /// Interfaces with partners' own formats, transports and query protocols.
         Dialects,
+        /// Memoranda that grant one list of a dataset.
+        ListGrants,
     }
 }

@@ -1,9 +1,12 @@
 //! Drafts, advances, reads and lists memoranda, by which an agency that owns records gives others access to them.
 
 use model::access::function::Function;
-use model::access::people::Memorandum;
+use model::access::lists;
+use model::access::people::{Memorandum, MemorandumSubject};
 use model::audit::event::{EventKind, ResultRef};
+use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::{MemorandumId, RecordId};
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::command::people::memorandum::{AdvanceMemorandum, DraftMemorandum};
 use node_core::audit::Released;
@@ -52,6 +55,13 @@ impl AgreementService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (memorandum, terms) =
             (memorandum("memorandum", &request.memorandum)?, memorandum_terms_from(request.terms)?);
+        // An earlier release ignores the grant, so its answers would lack the list without saying so.
+        if matches!(&terms.subject, MemorandumSubject::Class(class) if lists::is_list(class))
+            && !self.shards.directory(admitted, |state| state.level()).await?.has(Feature::ListGrants)
+        {
+            let text = "the grant of a list needs feature level 15; ask your operator to finish the upgrade";
+            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+        }
         self.writer
             .change_privileges(MEMORANDUM_DRAFT, admitted, &request.request_id, |event| {
                 Command::DraftMemorandum(DraftMemorandum { memorandum, terms, event })

@@ -129,3 +129,14 @@ fn a_feed_of_a_granted_list_has_no_photographs() {
     hub.system("DOS", "link").call("Exchange/Receive", request);
     assert_eq!(partner.drain(&hub), json!([]));
 }
+
+#[test]
+fn a_cluster_at_level_14_refuses_to_grant_a_list() {
+    let cluster = crate::cluster::Cluster::at_level(model::cluster::level::Level::NATIONAL);
+    let terms = json!({
+        "owner": "CBP", "class": "CBP/list:interface:wls", "to_agency": "ATF", "verbs": ["record-view"],
+        "from": "2026-01-01T00:00:00Z", "to": "2026-12-01T00:00:00Z",
+    });
+    let drafter = crate::cluster::User::of(&cluster, "drafter", "CBP");
+    drafter.fails("Memoranda/Draft", json!({"memorandum": "wls", "terms": terms}), "level 15");
+}

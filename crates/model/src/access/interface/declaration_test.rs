@@ -96,7 +96,8 @@ fn on_server(address: &str) -> Declaration {
 
 #[test]
 fn an_sftp_address_names_one_folder_and_no_secret() {
-    for good in ["sftp://files.example/drop", "sftp://127.0.0.1:2222/.tmp/a_b", "sftp://[::1]/a", "sftp://[::1]:2/~/a"] {
+    for good in ["sftp://files.example/drop", "sftp://127.0.0.1:2222/.tmp/a_b", "sftp://[::1]/a", "sftp://[::1]:2/~/a"]
+    {
         assert_eq!(on_server(good).validate(), Ok(()), "{good}");
     }
     for bad in ["h", "h/", "/a", "u@h/a", "u:p@h/a", "h:0/a", "h:/a", "h:65536/a", "h/a/../b", "h//a", "h/a/", "h/a?b"]

@@ -4,6 +4,9 @@
 //! syntax or in the journey fails the whole message. Neither format has a cancellation or an acknowledgement, so those
 //! follow our own `arrivals.xsd`.
 
+// Internal to the product, and no part of its released interface.
+#![doc(hidden)]
+
 mod acknowledgement;
 #[cfg(feature = "api")]
 mod api;

@@ -3,6 +3,9 @@
 //! [`Transaction`] is the encoding. [`Item`] is a transaction as a lookout or subject record, by the type-2 fields of the
 //! FBI's EBTS. `docs/integrate/nist-itl.md` lists the fields.
 
+// Internal to the product, and no part of its released interface.
+#![doc(hidden)]
+
 #[cfg(test)]
 mod nist_test;
 mod read;

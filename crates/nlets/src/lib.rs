@@ -3,6 +3,9 @@
 //! An [`Inquiry`] turns subjects into messages and their replies into an [`Answer`]. Whatever is not positively
 //! recognised is a gap in that answer. docs/integrate/nlets.md says which parts rest on a published definition.
 
+// Internal to the product, and no part of its released interface.
+#![doc(hidden)]
+
 mod confirmation;
 mod error;
 mod inquiry;

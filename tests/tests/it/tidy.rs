@@ -138,7 +138,7 @@ const STATICS: [(&str, &str); 9] = [
     ("crates/model/src/identity/country.rs", "static COUNTRIES: "),
     ("crates/model/src/identity/plate_state.rs", "static ROWS: "),
     ("crates/proto/src/json.rs", "static POOL: "),
-    ("node/partners/src/interfaces/json.rs", "static MESSAGES: "),
+    ("crates/proto/src/items.rs", "static MESSAGES: "),
     ("search/src/normalise/titles.rs", "static PLAIN_FORMS: "),
     // An injected bug applies to the whole process, in builds that support injection.
     ("crates/model/src/base/known_bugs.rs", "static PLANTED: "),

@@ -108,8 +108,8 @@ fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
     let hub = Hub::start(&[
         ("ann", General, &[LookoutCreate, RecordCreate, RecordUpdate, RecordView], Dataset::ALL),
         ("chief", Supervisor, &[LookoutApprove, LookoutUpdate, RecordUpdate, RecordView], Dataset::ALL),
-        ("first", General, &officer, Dataset::ALL),
-        ("second", General, &officer, Dataset::ALL),
+        ("una", General, &officer, Dataset::ALL),
+        ("dov", General, &officer, Dataset::ALL),
     ]);
     let person = |name: &str| json!({"subject": "person", "names": [{"kind": "primary", "full": name}]});
     let subject = |name: &str, level: &str| {
@@ -124,7 +124,7 @@ fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
     hub.user("chief").call("Lookouts/Advance", json!({"id": wanted, "step": "approve"}));
     // A record is due from the day after its last edit.
     hub.cluster.pass_and_tick(Duration::from_secs(25 * 3_600));
-    hub.user("first").call("Retention/ChangeHold", json!({"record": held, "matter": "24-cv-1", "reason": "Order"}));
+    hub.user("una").call("Retention/ChangeHold", json!({"record": held, "matter": "24-cv-1", "reason": "Order"}));
     let mut partner = Partner::of(&hub, &["screening"], json!({}));
     assert_eq!(partner.names(&hub).len(), 4);
 
@@ -132,7 +132,7 @@ fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
     hub.user("isa-drafter").call("Agencies/Put", json!({"agency": archive}));
     let terms = json!({"functions": [InterfaceExchange, Export], "datasets": ["tecs"]});
     let digest = digest_of_handover(&hub.agree("ARCHIVE", "isa", terms));
-    let (ann, first, second) = (hub.user("ann"), hub.user("first"), hub.user("second"));
+    let (ann, first, second) = (hub.user("ann"), hub.user("una"), hub.user("dov"));
     ann.call("Subjects/Update", json!({"id": changed, "expected_version": 1, "subject": person("Bo Later")}));
     attach(&pictured);
 
@@ -176,7 +176,7 @@ fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
     // A request for one digest does not count for another.
     assert_eq!(
         [&check()["requested_by"], &second.call("Handovers/Check", other.clone())["requested_by"]],
-        ["first", ""]
+        ["una", ""]
     );
     let unnumbered = with(other.clone(), json!({"on": before["on"], "reason": "Moved"}));
     assert_eq!(first.call("Handovers/Delete", unnumbered)["change"], "submitted");

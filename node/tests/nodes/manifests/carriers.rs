@@ -238,7 +238,7 @@ fn a_changed_result_waits_for_the_interface_that_sent_the_traveller() {
     zz.call("Manifests/Submit", json!({"interface": "ships", "manifest": sent}));
     analyst.call("Lookouts/Create", lookout("Ivo Brandtner", "refer", "1"));
 
-    let changed = updates(&zz, &["BRANDTNER review"]);
+    let changed = updates(&zz, &["Brandtner review"]);
     assert_eq!([waiting("flights"), waiting("ferries"), waiting("ships")], [json!([]), json!([]), changed.clone()]);
     declare("ships", "enoad", false);
     assert_eq!([waiting("flights"), waiting("ferries")], [json!([]), changed]);

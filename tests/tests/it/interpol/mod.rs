@@ -166,6 +166,12 @@ fn a_red_notice_refers_with_its_photograph_until_a_complete_crawl_lacks_it() {
 
     // A notice that has become unreadable keeps its lookout, and does not hold up the removal.
     server.state().notices[0] = Notice::new(2, "", "");
+    // One of three entries is above the daily limit, so the removal waits for another user.
+    cli.run(&["source", "refresh"]).fails(1, &["not refreshed"]);
+    let source = cli.json(&["source"])["sources"][0].clone();
+    assert!(source["refresh_error"].as_str().unwrap().ends_with("import-held"), "{source}");
+    assert_eq!((&source["entries"], &inspect()["advice"]), (&json!(3), &json!("refer")));
+    cli.json(&["source", "approve", "interpol-red"]);
     let last = cli.json(&["source", "refresh"]);
     assert_eq!((&last["import"]["removed"], &last["import"]["rejected"]), (&json!(1), &json!(1)), "{last}");
     assert_eq!(cli.json(&["source"])["sources"][0]["entries"], 2);

@@ -174,10 +174,7 @@ fn f9_two_people_delete_what_was_handed_over_and_nothing_else() {
     second.fails("Handovers/Delete", reused.clone(), "schedule_version");
     let other = json!({"digest": digest_of_handover(&hub.system("ARCHIVE", "link"))});
     // A request for one digest does not count for another.
-    assert_eq!(
-        [&check()["requested_by"], &second.call("Handovers/Check", other.clone())["requested_by"]],
-        ["una", ""]
-    );
+    assert_eq!([&check()["requested_by"], &second.call("Handovers/Check", other.clone())["requested_by"]], ["una", ""]);
     let unnumbered = with(other.clone(), json!({"on": before["on"], "reason": "Moved"}));
     assert_eq!(first.call("Handovers/Delete", unnumbered)["change"], "submitted");
     second.fails("Handovers/Delete", with(reused, other), "another handover");

@@ -39,9 +39,21 @@ fn result_row(it: &v1::BoardingResult) -> Vec<String> {
 }
 
 pub fn submitted(answer: &v1::SubmitManifestResponse) -> String {
+    submitted_as("", answer)
+}
+
+/// Like [`submitted`], for a message whose action is known.
+pub fn submitted_as(action: &str, answer: &v1::SubmitManifestResponse) -> String {
+    // After a warning, the cancellation may have matched nothing.
+    let change = match (action, answer.warnings.is_empty()) {
+        ("cancel-journey", true) => "cancelled the journey",
+        ("cancel", true) => "cancelled travellers of",
+        ("cancel-journey" | "cancel", false) => "stored the cancellation for",
+        _ => "stored as",
+    };
     let mut text = String::new();
     for receipt in &answer.receipts {
-        let outcome = if receipt.changed { "stored as" } else { "no change to" };
+        let outcome = if receipt.changed { change } else { "no change to" };
         text += &format!("{}: {outcome} {}\n", journey(receipt.journey.as_ref()), receipt.flight);
         text += &page(
             &["result", "name", "reference", "problems"],
@@ -247,5 +259,21 @@ impl Match {
             _ => "Manifests could not be checked".to_string(),
         };
         joined(&[&state, &labelled("boarding result:", &result(code))])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cancellation_says_that_it_cancelled_unless_it_may_have_matched_nothing() {
+        let text = |changed, warnings| {
+            let receipts = vec![v1::ManifestReceipt { changed, ..Default::default() }];
+            submitted_as("cancel-journey", &v1::SubmitManifestResponse { receipts, warnings, ..Default::default() })
+        };
+        assert!(text(true, Vec::new()).contains("cancelled the journey"));
+        assert!(text(true, vec!["journey: matches none".into()]).contains("stored the cancellation"));
+        assert!(text(false, Vec::new()).contains("no change"));
     }
 }

@@ -188,12 +188,38 @@ impl Federated {
         let gaps: String = self.unchecked.iter().map(|gap| wrapped(0, &format!("Not checked: {gap}"))).collect();
         match &self.id {
             Some(id) if self.hits().any(|it| it.awaits_confirmation()) => {
-                format!(
-                    "{gaps}Before you act on a hit, have it confirmed:\nportcullis partner confirm {id} PARTNER RECORD"
-                )
+                let mut lines = vec![format!("{gaps}Before you act on a hit, have it confirmed:")];
+                for it in &self.partners {
+                    for hit in it.hits.iter().filter(|hit| hit.awaits_confirmation()) {
+                        let (partner, record) = (argument(&it.partner, "PARTNER"), argument(&hit.reference, "RECORD"));
+                        lines.push(format!("portcullis partner confirm {id} {partner} {record}"));
+                    }
+                }
+                lines.dedup();
+                lines.join("\n")
             }
             Some(id) => format!("{gaps}Partner query {id}"),
             None => gaps,
+        }
+    }
+}
+
+/// A partner's text if it is safe to paste into a shell, and otherwise a placeholder.
+fn argument<'a>(text: &'a str, placeholder: &'a str) -> &'a str {
+    let is_plain = text.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.:/".contains(c));
+    if is_plain { text } else { placeholder }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_text_enters_a_suggested_command() {
+        assert_eq!(argument("V123456789:26-42", "RECORD"), "V123456789:26-42");
+        for text in ["", "--output", "a b", "a;b", "a$(b)", "a\u{1b}[2J"] {
+            assert_eq!(argument(text, "RECORD"), "RECORD");
         }
     }
 }

@@ -19,7 +19,10 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
     ("nist", &[]),
     ("nlets", &["xml"]),
     ("arrivals", &["proto", "xml"]),
-    ("gateway", &["arrivals", "channel", "client", "edifact", "model", "nist", "nlets", "proto", "rest", "table"]),
+    (
+        "gateway",
+        &["arrivals", "channel", "client", "edifact", "model", "nist", "nlets", "portrait", "proto", "rest", "table"],
+    ),
     ("access", &["model"]),
     ("proto", &["model"]),
     ("channel", &["model", "proto"]),

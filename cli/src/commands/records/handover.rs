@@ -128,13 +128,13 @@ pub async fn run(globals: &Globals, Args { dataset, agreement, owner, out }: Arg
             }
         }
     };
-    verify(&records, &summary)?;
+    verify(&records, &summary, "start again in another directory")?;
     globals.output.show(&summary, |summary| text(summary, &records))
 }
 
-fn verify(records: &Path, summary: &Summary) -> Result<(), CliError> {
+fn verify(records: &Path, summary: &Summary, advice: &str) -> Result<(), CliError> {
     if digest(records).map_err(|error| CliError::path(records, error))? != summary.digest {
-        let reason = format!("{} does not match its digest; start again in another directory", records.display());
+        let reason = format!("{} does not match its digest; {advice}", records.display());
         return Err(CliError::Verification(reason));
     }
     Ok(())
@@ -144,7 +144,7 @@ fn verify(records: &Path, summary: &Summary) -> Result<(), CliError> {
 pub(super) fn verified_digest(directory: &Path) -> Result<String, CliError> {
     let unfinished = || CliError::Verification(format!("the handover in {} is not finished", directory.display()));
     let summary = read_json::<State>(&directory.join(STATE))?.summary.ok_or_else(unfinished)?;
-    verify(&directory.join(RECORDS), &summary)?;
+    verify(&directory.join(RECORDS), &summary, "ask the agency that took the handover for an intact copy")?;
     Ok(summary.digest)
 }
 

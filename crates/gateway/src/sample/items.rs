@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use model::access::interface::{BODY_BYTES_MAX, Declaration, ItemKind};
 use model::base::error::Invalid;
 use model::base::ids::{PortId, UserId};
+use model::base::limits::IMAGE_BYTES_MAX;
 use model::base::time::UnixMillis;
 use model::records::record::Stamp;
 use prost::Message;
@@ -40,8 +41,7 @@ fn problems(declaration: &Declaration, mut item: v1::InterfaceItem, now: UnixMil
     if Operation::of(&item) == Operation::Delete {
         return Ok(Vec::new());
     }
-    let has_bad_photograph = take_photograph(kind, &mut item.data)
-        .is_some_and(|it| it.as_str().is_none_or(|text| STANDARD.decode(text).is_err()));
+    let photograph = take_photograph(kind, &mut item.data);
     let (name, data, user) = (kind.message(), item.data.as_str(), UserId::new("sample")?);
     let content = match kind {
         ItemKind::Lookout => lookout(read(name, data)?).map(drop),
@@ -63,7 +63,17 @@ fn problems(declaration: &Declaration, mut item: v1::InterfaceItem, now: UnixMil
         }
     };
     content.map_err(|error| error.within("data"))?;
-    Ok(Vec::from_iter(has_bad_photograph.then(|| Invalid::new("data.photograph", "is not Base64".into()))))
+    Ok(Vec::from_iter(photograph.and_then(|it| check_photograph(it.as_str()).err())))
+}
+
+/// An empty photograph is valid, and removes the stored one.
+fn check_photograph(text: Option<&str>) -> Result<(), Invalid> {
+    let invalid = |cause: String| Invalid::new("data.photograph", cause);
+    let content = text.and_then(|text| STANDARD.decode(text).ok()).ok_or_else(|| invalid("is not Base64".into()))?;
+    if !content.is_empty() {
+        portrait::viewable(&content, IMAGE_BYTES_MAX, || false).map_err(|error| invalid(error.to_string()))?;
+    }
+    Ok(())
 }
 
 fn missing(field: &str) -> Invalid {

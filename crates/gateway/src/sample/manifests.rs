@@ -13,6 +13,13 @@ use proto::v1;
 use super::{Flaw, Report};
 use crate::inbound::notices;
 
+/// Our name of a field, and its names in eAPIS and eNOAD. A fault is reported once, under the sender's name.
+const NOTICE_FIELDS: [(&str, [&str; 2]); 3] = [
+    ("surname", ["Surname", "LAST_NAME"]),
+    ("birth_date", ["Birthdate", "BIRTH_DT"]),
+    ("document", ["DocumentNbr", "ID_NUM"]),
+];
+
 /// Fails if the manifest would be refused. Otherwise returns each traveller's problems.
 pub(super) fn problems(manifest: v1::Manifest, now: UnixMillis) -> Result<Vec<Vec<Invalid>>, Invalid> {
     let message = message_from(manifest, now)?;
@@ -37,6 +44,12 @@ fn of_traveller(traveller: &Traveller, is_listed: bool) -> Vec<Invalid> {
         && let Err(error) = with_ascii_digits(&traveller.birth_date).parse::<BirthDate>()
     {
         problems.push(Invalid::new("birth_date", error.reason));
+    }
+    for (ours, theirs) in NOTICE_FIELDS {
+        let is_theirs = |it: &Invalid| theirs.iter().any(|name| it.field.rsplit('/').next() == Some(*name));
+        if problems.iter().any(is_theirs) {
+            problems.retain(|it| it.field != ours);
+        }
     }
     problems
 }

@@ -1,5 +1,7 @@
 //! Each format's faults, with row, field and cause.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::*;
@@ -51,8 +53,11 @@ fn a_photograph_is_allowed_beside_the_record() {
         data["photograph"] = photograph.into();
         json!({"reference": "a", "data": data})
     };
-    let items = json!([with("/9j/"), with("not base 64")]).to_string();
-    assert_eq!(places(&checked(&interface("json", &["lookout"]), items)), ["2 data.photograph"]);
+    let image = STANDARD.encode(include_bytes!("../../../portrait/tests/images/lossless.jp2"));
+    let items = json!([with(&image), with("not base 64"), with(&STANDARD.encode("junk")), with("")]).to_string();
+    let report = checked(&interface("json", &["lookout"]), items);
+    assert_eq!(places(&report), ["2 data.photograph", "3 data.photograph"]);
+    assert_eq!(report.faults[1].cause, "is not JPEG, PNG or JPEG 2000");
 }
 
 #[test]
@@ -110,6 +115,15 @@ fn a_notice_passes_only_in_its_own_format() {
         let report = checked(&carrier, own);
         assert!(report.read > 0 && report.faults.is_empty(), "{format}: {report:?}");
         assert_eq!(places(&checked(&carrier, other)), ["0 root element"]);
+    }
+}
+
+#[test]
+fn a_notices_fault_is_reported_once() {
+    let aircraft = include_str!("../../../arrivals/tests/samples/eapis.xml");
+    for date in ["12/01/1979", ""] {
+        let report = checked(&interface("eapis", &["apis"]), aircraft.replace("1979-01-12", date));
+        assert_eq!(places(&report), ["2 Birthdate"]);
     }
 }
 

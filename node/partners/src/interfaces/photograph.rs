@@ -23,6 +23,17 @@ fn not_stored(cause: &str) -> ApiError {
     Invalid::new(format!("data.{PHOTOGRAPH}"), format!("the record is stored, but not this field: {cause}")).into()
 }
 
+/// Refuses an unknown type of image, and names all types that are accepted. It decodes nothing.
+fn check_type(content: &[u8]) -> Result<()> {
+    if content.is_empty() || portrait::is_jpeg2000(content) {
+        return Ok(());
+    }
+    match portrait::viewable(content, content.len(), || true) {
+        Err(error @ portrait::Error::UnknownFormat) => Err(not_stored(&format!("it {error}"))),
+        _ => Ok(()),
+    }
+}
+
 /// Turns a decision about a photograph into a refusal of its item. Errors that a retry can cure still fail the call.
 fn for_item(error: ApiError) -> ApiError {
     use RefusalCode::{
@@ -57,6 +68,7 @@ impl InterfaceService {
         }
         let content = photograph.as_str().and_then(|text| STANDARD.decode(text).ok());
         let content = content.ok_or_else(|| not_stored("it is not Base64"))?;
+        check_type(&content)?;
         self.images.receive_photograph(&link.admitted, record, content).await.map_err(for_item)
     }
 }
@@ -67,6 +79,12 @@ mod tests {
     use model::base::error::Refusal;
 
     use super::*;
+
+    #[test]
+    fn an_unknown_type_of_image_is_refused_with_the_accepted_types() {
+        assert!(matches!(check_type(b"junk"), Err(ApiError::Invalid(it)) if it.reason.ends_with("PNG or JPEG 2000")));
+        assert!(check_type(b"").is_ok());
+    }
 
     #[test]
     fn a_refused_photograph_refuses_only_its_item_and_an_outage_fails_the_call() {

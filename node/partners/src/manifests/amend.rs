@@ -81,6 +81,8 @@ pub(crate) struct Amended {
     /// Whether the carrier's data changed: `restated` for any entry, `replanned` for the flight.
     pub restated: bool,
     pub replanned: bool,
+    /// Whether the flight was not stored before.
+    pub created: bool,
     pub incomplete: bool,
     /// Entries whose screening could not search all lookouts and reported documents.
     pub unsearched: Vec<RecordId>,
@@ -209,6 +211,7 @@ impl ManifestScreening {
             commit.records.push((draft, version));
             if is_unchanged || self.propose_entries(admitted, amendment, &mut commit).await? {
                 done.replanned |= version > 0 && flight.plan() != before.plan();
+                done.created |= version == 0;
                 done.flight = flight;
                 return Ok(commit);
             }

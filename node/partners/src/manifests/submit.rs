@@ -27,6 +27,8 @@ use crate::manifests::amend::{Amendment, Screen};
 /// The size limit of an input and of a response. It leaves room for the other fields of a message.
 pub(super) const BYTES_MAX: usize = MESSAGE_BYTES_MAX - (64 << 10);
 const WARNINGS_MAX: usize = 100;
+const UNKNOWN_JOURNEY: &str =
+    "journey: matches none whose travellers were announced so far; check its carrier, number, origin and date";
 const PENDING: &str = "screening is not complete; an update will follow";
 const SUPERSEDED: &str = "a later message has other details for this traveller";
 
@@ -194,7 +196,8 @@ impl ManifestService {
             };
             let ids = Vec::from_iter(by_entry.keys().copied());
             let done = self.vetting.amend_flight(admitted, amendment, ids).await?;
-            let mut changed = done.restated || done.replanned;
+            let is_cancellation = matches!(message.action, Action::Cancel | Action::CancelJourney);
+            let mut changed = done.restated || done.replanned || (done.created && is_cancellation);
             if done.replanned || message.refers_back() || merging.reaches_others {
                 changed |= self.settle_flight(admitted, flight, origin.sender, &done.flight).await?;
             }
@@ -206,7 +209,7 @@ impl ManifestService {
     }
 
     /// For a cancellation or close-out, returns the selectors of the flight's entries, and warns of lines that match
-    /// none.
+    /// none. It also warns of a cancelled journey that has no entries, which may be mistyped.
     async fn check_references(
         &self,
         admitted: &Admitted,
@@ -219,6 +222,9 @@ impl ManifestService {
         }
         self.shards.fresh(admitted, flight).await?;
         let entries = self.manifests.flight_entries(admitted, flight).await?;
+        if message.action == Action::CancelJourney && entries.is_empty() {
+            warnings.push(UNKNOWN_JOURNEY.into());
+        }
         let known: BTreeSet<u64> = entries.iter().flat_map(|entry| entry.body.traveller().selectors()).collect();
         for (index, line) in message.travellers.iter().enumerate() {
             if line.selector().is_none_or(|selector| !known.contains(&selector)) {

@@ -144,3 +144,16 @@ fn a_pnrgov_is_acknowledged_and_cancels_bookings_by_omission_and_by_locator() {
     });
     assert_eq!(update["cusres"], "", "no CUSRES goes to a reservation system");
 }
+
+#[test]
+fn cancelling_a_journey_that_nobody_announced_gives_a_warning() {
+    let hub = hub();
+    let zz = carrier(&hub, "ZZ");
+    send(&hub, &zz, &paxlst("200301:0600+1", LIST, "P1", "ABREU", "G1000001"));
+    let cancel = |number: &str| {
+        let text = paxlst("200301:0700+2", "266+XF", "P1", "ABREU", "G1000001").replace("ZZ7", number);
+        let answer = send(&hub, &zz, &text);
+        (answer.receipts[0].changed, answer.warnings.iter().any(|it| it.contains("journey: matches none")))
+    };
+    assert_eq!([cancel("ZZ8"), cancel("ZZ8"), cancel("ZZ7")], [(true, true), (false, true), (true, false)]);
+}

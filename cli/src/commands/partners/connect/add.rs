@@ -41,7 +41,8 @@ Examples:
     --protocol portcullis --token-file north.key"#;
 
 const FEDERATED: &str = "Warning: once this is approved, no traveller gets GO until the partner answers, and only officers \
-                         with ncic-query can ask it. Certify them first. To stop it, run `portcullis partner interface disable";
+                         with ncic-query can ask it. Certify them first. Systems and API keys whose agreement \
+                         lacks ncic-query never get GO either. To stop it, run `portcullis partner interface disable";
 
 const SIGN_IN: &str = "The gateway also needs its credentials for that server. The manual's page on the gateway names \
                        their files.";

@@ -84,12 +84,15 @@ struct Report {
 impl Report {
     fn to_text(&self, dir: &Path) -> String {
         let mut lines = vec![format!("Digest: {} (verified)", self.digest)];
-        lines.extend(self.purge.map(|number| format!("Purge {number} is complete.")));
+        let (gone, all) = (self.statuses.get("gone").copied().unwrap_or(0), self.statuses.values().sum::<u64>());
+        lines.extend(self.purge.map(|number| format!("Purge {number} is complete: {gone} of {all} records deleted.")));
         lines.extend(self.statuses.iter().map(|(status, count)| format!("{count:>10} {status}")));
         if self.purge.is_none() && !self.requested_by.is_empty() {
             lines.push(format!("{} has requested the deletion.", self.requested_by));
         }
-        lines.push(format!("{} lists the records that are not gone.", dir.join(REMAINING).display()));
+        if gone < all {
+            lines.push(format!("{} lists the records that are not gone.", dir.join(REMAINING).display()));
+        }
         lines.join("\n")
     }
 }
@@ -175,5 +178,21 @@ async fn check(client: &Client, dir: &Path, digest: &str) -> Result<Report, CliE
             output.flush().map_err(unwritten)?;
             return Ok(Report { requested_by: page.requested_by, ..report });
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_report_counts_the_deleted_records_and_names_the_list_only_if_some_remain() {
+        let text = |status: &str| {
+            let statuses = BTreeMap::from([(status.to_string(), 4)]);
+            Report { purge: Some(1), statuses, ..Report::default() }.to_text(Path::new("copy"))
+        };
+        let (kept, gone) = (text("within-term"), text("gone"));
+        assert!(kept.contains("0 of 4 records deleted") && kept.contains(REMAINING), "{kept}");
+        assert!(gone.contains("4 of 4 records deleted") && !gone.contains(REMAINING), "{gone}");
     }
 }

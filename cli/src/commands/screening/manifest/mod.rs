@@ -84,7 +84,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-fn print<M: serde::Serialize>(globals: &Globals, message: &M, text: fn(&M) -> String) -> Result<(), CliError> {
+fn print<M: serde::Serialize>(globals: &Globals, message: &M, text: impl Fn(&M) -> String) -> Result<(), CliError> {
     match globals.output.form() {
         Form::Json => globals.output.line(&crate::messages::to_json(message)?.to_string()),
         Form::Text => globals.output.line(text(message).trim_end()),

@@ -112,13 +112,14 @@ pub async fn run(globals: &Globals, Args { file, cusres, once, table, journey }:
     }
     let client = globals.client_for(Function::ManifestSubmit)?;
     request.request_id = once.id(&client);
+    let action = request.manifest.as_ref().map(|it| it.action.clone()).unwrap_or_default();
     let mut answer = client.submit_manifest(request).await?;
     answer.warnings.extend(warnings);
     if let Some(path) = cusres {
         let acknowledgement = notice_id.map(|id| Acknowledgement::accepting(id, &answer).to_xml());
         cli_base::files::write_atomically(&path, acknowledgement.as_ref().unwrap_or(&answer.cusres).as_bytes())?;
     }
-    print(globals, &answer, view::submitted)?;
+    print(globals, &answer, |it| view::submitted_as(&action, it))?;
     match answer.quarantined.as_str() {
         "" => Ok(()),
         id => Err(CliError::Failed(format!("{name}: quarantined as {id}: {}", answer.error))),

@@ -208,6 +208,11 @@ impl WrongClock {
         self.ahead_ms.store(ms, Ordering::SeqCst);
     }
 
+    /// What the clock would show if it were not put ahead.
+    fn correct_time(&self) -> UnixMillis {
+        UnixMillis(SystemClock.now().0.saturating_add_signed(self.passed_ms.load(Ordering::SeqCst)))
+    }
+
     /// A new request id with this clock's time.
     pub fn new_id(&self) -> String {
         RequestId::new(self.now(), SystemEntropy.sixteen()).to_string()

@@ -261,9 +261,10 @@ impl Cluster {
     }
 
     fn begin_session(&self, caller: Caller, path: LogOnPath) -> String {
-        let (handle, request) = ([SystemEntropy.sixteen(), SystemEntropy.sixteen()].concat(), new_id());
-        let handle: Handle = handle.try_into().unwrap();
-        let header = EventHeader::new(EventKind::LogOn, request, &caller, SystemClock.now());
+        let handle: Handle = [SystemEntropy.sixteen(), SystemEntropy.sixteen()].concat().try_into().unwrap();
+        let now = self.clock(1).correct_time();
+        let request = RequestId::new(now, SystemEntropy.sixteen());
+        let header = EventHeader::new(EventKind::LogOn, request, &caller, now);
         let session = BeginSession {
             handle: digest_of(&handle),
             station: caller.port.clone(),

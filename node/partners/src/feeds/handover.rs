@@ -285,10 +285,10 @@ mod tests {
 
     #[test]
     fn a_cursor_without_the_count_of_time_settings_keeps_the_released_layout() {
-        let owner = AgencyId::new("CBP").unwrap();
+        let owner = AgencyId::new("CBP").expect("a code");
         let rights = Rights {
             agency: owner.clone(),
-            system: model::base::ids::UserId::new("link").unwrap(),
+            system: model::base::ids::UserId::new("link").expect("a code"),
             datasets: Default::default(),
             levels: Default::default(),
             classes: Default::default(),
@@ -307,8 +307,8 @@ mod tests {
         };
         for (count, version) in [(None, 1), (Some(0), 2), (Some(300), 2)] {
             progress.time_settings = count;
-            let bytes = codec::encode(&progress).unwrap();
-            let read: Progress = codec::decode(&bytes).unwrap();
+            let bytes = codec::encode(&progress).expect("encodes");
+            let read: Progress = codec::decode(&bytes).expect("decodes");
             assert_eq!((bytes[2], read.time_settings, read.as_of), (version, count, as_of));
         }
     }

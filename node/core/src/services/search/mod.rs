@@ -26,11 +26,13 @@ use proto::v1 as message;
 use raft::error::GroupError;
 use raft::groups::Groups;
 use raft::routing::{Routing, Share};
+use search::Sought;
 use tokio::time::Instant;
 use tracing::{Instrument, debug_span};
 
 use crate::cluster::scale::Replicas;
 use crate::gate::Admitted;
+use crate::gate::cut::Visibility;
 use crate::records::Records;
 use crate::records::store::RecordStore;
 use crate::runtime::cached::Cached;
@@ -40,7 +42,7 @@ use crate::runtime::searches::Searches;
 use crate::screening::query::{Rules, ScreeningQuery};
 use crate::screening::replica::{Doubt, GroupHits, Replica, ask_together, is_short};
 use crate::services::partners::consult::Consultations;
-use crate::services::requests::{DENIED_TICK, tick_after};
+use crate::services::requests::{DENIED_TICK, TICK, tick_after};
 use crate::services::search::input::Freshness;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::Fresh;
@@ -108,7 +110,8 @@ impl Searcher {
         let names = queries.iter().map(ScreeningQuery::names_of_entity).max().unwrap_or_default();
         let longest = LOCAL_ANSWER_MAX * names.div_ceil(SHORT_ENTITY_NAMES).max(1) as u32;
         let time = if freshness == Freshness::Local { (left / 2).min(longest) } else { left * 3 / 4 };
-        let until = Instant::now() + time;
+        let begun = Instant::now();
+        let until = begun + time;
         let (routing, mut answers, trusted) = loop {
             let routing = match freshness {
                 Freshness::Local => self.shards.routing()?,
@@ -143,6 +146,13 @@ impl Searcher {
         // Pad the time spent searching for hidden matches, so that the duration does not reveal them.
         if let Some(answered) = answered {
             tokio::time::sleep_until(tick_after(answered, Instant::now(), DENIED_TICK)).await;
+        }
+        if let Some(end) = queries.iter().find_map(|it| padded_for_lists(&it.visibility, begun, Instant::now(), until))
+        {
+            // This wait does not indicate load, and must not keep other requests out.
+            admitted.end_load_sample();
+            let _parked = admitted.park();
+            tokio::time::sleep_until(end).await;
         }
         let mut hits = vec![Vec::new(); queries.len()];
         let (mut positions, mut partial, mut age) = (Vec::new(), routing.whole().is_err(), Duration::ZERO);
@@ -338,5 +348,49 @@ impl Searcher {
     /// Under the screening profile the lists are all that is checked, so a missing or stale one would clear anybody.
     pub fn require_current_lists(&self, admitted: &Admitted) -> Result<(), ApiError> {
         self.list_gap(admitted)?.map_or(Ok(()), |gap| Err(gap.refusal().into()))
+    }
+}
+
+/// When a search may end, if its caller was granted a list. The index offers such a caller the owner's other level 1
+/// lookouts too. They are scored and read among the hits, before the step that `DENIED_TICK` pads, so the whole search
+/// is padded. The wait ends by `until`, which leaves time for the audit event.
+fn padded_for_lists(visibility: &Visibility, begun: Instant, now: Instant, until: Instant) -> Option<Instant> {
+    let has_lists = matches!(visibility.sought(), Sought::Of(grants) if grants.has_lists());
+    has_lists.then(|| tick_after(begun, now, TICK).min(until))
+}
+
+#[cfg(test)]
+mod tests {
+    use model::access::function::Function;
+    use model::access::grants::Grants;
+    use model::access::principal::{ClassId, Principal};
+    use model::base::ids::UserId;
+
+    use super::*;
+
+    fn holder_of(class: &str, function: Function) -> Visibility {
+        let nobody =
+            Principal::of_nothing(UserId::new("smith").expect("a code"), AgencyId::new("ATF").expect("a code"));
+        let principal = Principal { classes: [ClassId(class.to_string())].into(), ..nobody };
+        Visibility::Gated { grants: Arc::new(Grants::of(&principal)), function, second: None }
+    }
+
+    #[test]
+    fn the_search_of_a_caller_with_a_list_ends_on_a_tick() {
+        let (begun, list) = (Instant::now(), "CBP/list:interface:wls");
+        let until = begun + TICK * 7 / 2;
+        let end = |visibility: &Visibility, took: Duration| padded_for_lists(visibility, begun, begun + took, until);
+        for function in [Function::SubjectQuery, Function::BatchVetting, Function::MatchingCompare] {
+            let grantee = holder_of(list, function);
+            for took in [Duration::ZERO, DENIED_TICK, TICK] {
+                assert_eq!(end(&grantee, took), Some(begun + TICK), "{took:?}");
+            }
+            assert_eq!(end(&grantee, TICK + DENIED_TICK), Some(begun + TICK * 2));
+            assert_eq!(end(&grantee, TICK * 3 + DENIED_TICK), Some(until));
+            assert_eq!(end(&holder_of("CBP/gangs", function), DENIED_TICK), None);
+        }
+        // A lane searches every lookout, whatever the officer's grants.
+        assert_eq!(end(&holder_of(list, Function::PrimaryQuery), DENIED_TICK), None);
+        assert_eq!(end(&Visibility::Ungated, DENIED_TICK), None);
     }
 }

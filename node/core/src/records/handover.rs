@@ -96,6 +96,13 @@ impl Handover {
         self.as_of > now.after(MARGIN_MS)
     }
 
+    /// The count of time settings to store for a handover that begins at the log time `as_of`. None if the logs are
+    /// ahead: they go back only after a setting is counted, and later edits would then look older than the handover.
+    /// A setting is to the wall clocks, which the node's own time `now` may not have followed yet.
+    pub fn settings_at_start(count: u64, as_of: UnixMillis, now: UnixMillis, wall: UnixMillis) -> Option<u64> {
+        (count == 0 || as_of <= now.min(wall).after(MARGIN_MS)).then_some(count)
+    }
+
     /// The terms of handed-over records. Replicas check each deletion against them, as they do in any purge.
     pub fn schedule() -> Schedule {
         let term = |class| Term { years: 0, days: if class == Class::Manifest { MANIFEST_DAYS } else { 0 } };
@@ -200,5 +207,20 @@ impl Survey {
             }
         }
         Ok(with_more)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_deletion_follows_a_handover_that_begins_before_the_logs_have_gone_back() {
+        let right = UnixMillis(1_800_000_000_000);
+        let ahead = right.after(10 * MARGIN_MS);
+        assert_eq!(Handover::settings_at_start(1, ahead, right, right), None);
+        assert_eq!(Handover::settings_at_start(1, ahead, ahead, right), None, "the node has not gone back either");
+        assert_eq!(Handover::settings_at_start(1, right.after(1_000), right, right), Some(1));
+        assert_eq!(Handover::settings_at_start(0, ahead, ahead, right), Some(0), "a later setting changes the count");
     }
 }

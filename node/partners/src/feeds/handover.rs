@@ -103,17 +103,19 @@ impl FeedService {
         let level = self.groups.get(GroupId::Directory)?.machine().level();
         // Count before the starting time is read, so that no setting falls between the two unnoticed.
         let time_settings = Handover::count_time_settings(&self.groups)?;
+        let (as_of, wall) = (log.time()?, self.groups.router().guard().wall());
+        let time_settings = Handover::settings_at_start(time_settings, as_of, admitted.at, wall);
         let mut progress = match request.cursor.as_str() {
             "" => Progress {
                 epoch,
                 dataset,
                 owner,
                 rights,
-                as_of: log.time()?,
+                as_of,
                 after: None,
                 sent: None,
                 totals: Totals::default(),
-                time_settings: level.has(Feature::HandoverDeletion).then_some(time_settings),
+                time_settings: time_settings.filter(|_| level.has(Feature::HandoverDeletion)),
             },
             token => {
                 match open::<Progress>(&self.records, token).filter(|it| it.dataset == dataset && it.owner == owner) {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use access::Act;
+use edifact::Parties;
 use futures_util::future::BoxFuture;
 use model::access::interface::{DataType, Direction};
 use model::audit::event::EventKind;
@@ -23,6 +24,7 @@ use tokio::time::Instant;
 
 use crate::manifests::ManifestService;
 use crate::manifests::amend::{Amendment, Screen};
+use crate::manifests::answers::return_address;
 
 /// The size limit of an input and of a response. It leaves room for the other fields of a message.
 pub(super) const BYTES_MAX: usize = MESSAGE_BYTES_MAX - (64 << 10);
@@ -31,6 +33,7 @@ const UNKNOWN_JOURNEY: &str =
     "journey: matches none whose travellers were announced so far; check its carrier, number, origin and date";
 const PENDING: &str = "screening is not complete; an update will follow";
 const SUPERSEDED: &str = "a later message has other details for this traveller";
+const ELSEWHERE: &str = "another interface announced this traveller, and gets their results";
 
 /// Where messages come from.
 pub(crate) struct Origin<'a> {
@@ -53,7 +56,17 @@ pub(crate) struct Merging<'a> {
     pub is_change: bool,
 }
 
-fn keep_entry(_: &mut Passenger, _: bool) {}
+/// Whether an entry is a booking for which nobody was sent a boarding result.
+fn is_unanswered(entry: &Passenger) -> bool {
+    entry.return_addresses().is_some_and(<[_]>::is_empty)
+}
+
+/// Records that a message without an EDIFACT address gets an entry's result, and so needs its changes.
+fn expect_answer(entry: &mut Passenger, _is_new: bool) {
+    if is_unanswered(entry) {
+        entry.add_return_address(&return_address(&Parties::default(), &entry.sender));
+    }
+}
 
 /// What a carrier learns of an entry.
 pub(super) fn boarding_result(id: RecordId, entry: &Passenger) -> v1::BoardingResult {
@@ -65,15 +78,18 @@ pub(super) fn boarding_result(id: RecordId, entry: &Passenger) -> v1::BoardingRe
 }
 
 /// The result for one traveller as the message stated them. If the stored entry contradicts those details, the answer
-/// is never `board`.
-fn answer_to(stated: &Traveller, id: RecordId, entry: &Passenger) -> v1::BoardingResult {
-    let mut answer = boarding_result(id, entry);
+/// is never `board`. Nor is it if a withdrawal would go to one of the agency's `other_interfaces`.
+fn answer_to(stated: &Traveller, id: RecordId, entry: &Passenger, other_interfaces: &[String]) -> v1::BoardingResult {
+    let (mut answer, mut problem) = (boarding_result(id, entry), None);
     if entry.contradicts(stated) {
         (answer.surname, answer.given_names) = (stated.surname.clone(), stated.given_names.clone());
-        if entry.vetting.result() == Boarding::Board {
-            (answer.result, answer.sequence) = (Boarding::Unchecked.to_string(), 0);
-            answer.problems = vec![SUPERSEDED.to_string()];
-        }
+        problem = Some(SUPERSEDED);
+    } else if other_interfaces.contains(&entry.interface) {
+        problem = Some(ELSEWHERE);
+    }
+    if let Some(problem) = problem.filter(|_| entry.vetting.result() == Boarding::Board) {
+        (answer.result, answer.sequence) = (Boarding::Unchecked.to_string(), 0);
+        answer.problems = vec![problem.to_string()];
     }
     answer
 }
@@ -146,7 +162,7 @@ impl ManifestService {
         let reaches_others = message.action == Action::List && message.sent.revision > 1;
         let merging = Merging {
             flight: &flight,
-            entry: &keep_entry,
+            entry: &expect_answer,
             reaches_others,
             is_change: message.action == Action::Change,
         };
@@ -181,7 +197,12 @@ impl ManifestService {
                 for traveller in by_entry.get(&id).into_iter().flatten().copied() {
                     entry.state(message, traveller, merging.is_change);
                 }
+                let was_unanswered = is_unanswered(&entry);
                 (merging.entry)(&mut entry, stored.is_none());
+                // Changes go to the interface that got the first result.
+                if was_unanswered && !is_unanswered(&entry) {
+                    entry.interface = origin.interface.into();
+                }
                 if origin.misses_response {
                     entry.vetting.acknowledged = 0;
                 }
@@ -201,8 +222,10 @@ impl ManifestService {
             if done.replanned || message.refers_back() || merging.reaches_others {
                 changed |= self.settle_flight(admitted, flight, origin.sender, &done.flight).await?;
             }
-            let results =
-                stated.iter().filter_map(|(id, stated)| Some(answer_to(stated, *id, done.entries.get(id)?))).collect();
+            let others = self.other_carriers(origin.interface)?;
+            let answers =
+                stated.iter().map(|(id, stated)| Some(answer_to(stated, *id, done.entries.get(id)?, &others)));
+            let results = answers.flatten().collect();
             let journey = Some(journey_to(done.flight.plan().journey));
             Ok(v1::ManifestReceipt { flight: flight.to_string(), journey, results, changed })
         })

@@ -48,7 +48,7 @@ fn read_id(id: &str) -> Option<(RecordId, u32)> {
 impl ManifestService {
     /// The other carrier interfaces whose updates `interface` must leave in the agency's queue. A disabled interface
     /// hands its updates over to one of the same format, which may have replaced it.
-    fn other_carriers(&self, interface: &str) -> Result<Vec<String>> {
+    pub(super) fn other_carriers(&self, interface: &str) -> Result<Vec<String>> {
         if interface.is_empty() {
             return Ok(Vec::new());
         }

@@ -1,5 +1,7 @@
 //! Carriers, officers and partners on a cluster with access rules.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use edifact::Boarding;
 use model::access::function::Function::*;
 use model::access::principal::Category::General;
@@ -242,4 +244,34 @@ fn a_changed_result_waits_for_the_interface_that_sent_the_traveller() {
     assert_eq!([waiting("flights"), waiting("ferries"), waiting("ships")], [json!([]), json!([]), changed.clone()]);
     declare("ships", "enoad", false);
     assert_eq!([waiting("flights"), waiting("ferries")], [json!([]), changed]);
+}
+
+#[test]
+fn board_is_told_only_to_the_interface_that_gets_its_withdrawal() {
+    const BOOKING: &str = "UNB+IATA:1+ZZ+BORDER+200301:0100+1'UNH+1+PNRGOV:13:1:IA+P0100'MSG+:22'\
+        TVL+010320:0900:010320:1130+MEX+IAH+ZZ+7'EQN+1'SRC'RCI+ZZ:ABREU'ORG+ZZ'TIF+ABREU+IVO:A:1'UNT+9+1'UNZ+1+1'";
+    let hub = hub();
+    let (zz, analyst) = (hub.agree("ZZ", "isa", json!({})), hub.user("analyst"));
+    for name in ["bookings", "desk"] {
+        let carrier = json!({"partner": "ZZ", "inbound": ["apis"], "outbound": ["apis"], "format": "edifact"});
+        hub.declare(with(carrier, json!({"name": name})));
+    }
+    let submit = |request: Value| zz.call("Manifests/Submit", request)["receipts"][0].take();
+    let receipt = submit(json!({"interface": "bookings", "edifact": STANDARD.encode(BOOKING)}));
+    let booked = &receipt["results"][0];
+    let keys = json!({"locator": booked["locator"], "reference": booked["reference"]});
+    let sent = json!({"journey": receipt["journey"], "travellers": [with(traveller("ABREU", "G1000001"), keys)]});
+    let result = |interface: &str| submit(json!({"interface": interface, "manifest": sent}))["results"][0].take();
+
+    // A booking gets no result, so the interface of the manifest takes the traveller over.
+    let first = eventually(|| Some(result("desk")).filter(|it| it["result"] == "board"));
+    assert_eq!(first["passenger"], booked["passenger"]);
+    let second = result("bookings");
+    assert_eq!([&second["result"], &result("desk")["result"]], ["unchecked", "board"]);
+    assert!(second["problems"].to_string().contains("another interface"), "{second}");
+
+    analyst.call("Lookouts/Create", lookout("Ivo Abreu", "refer", "1"));
+    let changed = updates(&zz, &["ABREU review"]);
+    let waiting = |interface: &str| zz.call("Manifests/Updates", json!({"interface": interface}))["updates"].take();
+    assert_eq!([waiting("bookings"), waiting("desk")], [json!([]), changed]);
 }

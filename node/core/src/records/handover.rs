@@ -98,7 +98,7 @@ impl Handover {
 
     /// The count of time settings to store for a handover that begins at the log time `as_of`. None if the logs are
     /// ahead: they go back only after a setting is counted, and later edits would then look older than the handover.
-    /// A setting is to the wall clocks, which the node's own time `now` may not have followed yet.
+    /// The time is set back to the wall clock, and this node's time `now` may not have followed yet.
     pub fn settings_at_start(count: u64, as_of: UnixMillis, now: UnixMillis, wall: UnixMillis) -> Option<u64> {
         (count == 0 || as_of <= now.min(wall).after(MARGIN_MS)).then_some(count)
     }

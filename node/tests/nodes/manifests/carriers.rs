@@ -260,10 +260,11 @@ fn board_is_told_only_to_the_interface_that_gets_its_withdrawal() {
     let receipt = submit(json!({"interface": "bookings", "edifact": STANDARD.encode(BOOKING)}));
     let booked = &receipt["results"][0];
     let keys = json!({"locator": booked["locator"], "reference": booked["reference"]});
-    let sent = json!({"journey": receipt["journey"], "travellers": [with(traveller("ABREU", "G1000001"), keys)]});
+    let travellers = [with(traveller("ABREU", "G1000001"), keys)];
+    let sent = json!({"journey": receipt["journey"], "action": "reservations", "travellers": travellers});
     let result = |interface: &str| submit(json!({"interface": interface, "manifest": sent}))["results"][0].take();
 
-    // A booking gets no result, so the interface of the manifest takes the traveller over.
+    // A PNRGOV gets no result, so the interface that repeats the booking in JSON takes it over.
     let first = eventually(|| Some(result("desk")).filter(|it| it["result"] == "board"));
     assert_eq!(first["passenger"], booked["passenger"]);
     let second = result("bookings");

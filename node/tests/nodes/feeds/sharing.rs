@@ -21,7 +21,7 @@ pub(super) fn store_memorandum(hub: &Hub, id: &str, changed: Value) {
     store_in_directory(hub, Write::PutMemorandum(serde_json::from_value(memorandum).unwrap()));
 }
 
-/// Writes a row directly into every replica of the directory.
+/// Writes a row directly into every replica of the directory, and into the mirror of a port that serves the clients.
 pub(super) fn store_in_directory(hub: &Hub, write: Write) {
     let mut rows = Overlay::new(MemoryRows::EMPTY);
     rows.write((0, Level::NEWEST), vec![write]).unwrap();
@@ -29,6 +29,13 @@ pub(super) fn store_in_directory(hub: &Hub, write: Write) {
     for node in 1..=3 {
         let directory = hub.cluster.node(node).groups().get(GroupId::Directory).unwrap();
         directory.machine().store().write(batch.clone()).unwrap();
+    }
+    let serving = hub.cluster.serving(1);
+    if hub.cluster.group(serving, GroupId::Directory).is_mirror() {
+        for side in [0, 1] {
+            let mirror = raft::storage::Engine::mirror(hub.cluster.disk(serving), GroupId::Directory, side).unwrap();
+            mirror.write(batch.clone()).unwrap();
+        }
     }
 }
 

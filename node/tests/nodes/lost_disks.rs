@@ -48,8 +48,10 @@ pub fn assert_finds(cluster: &Cluster, node: usize, id: RecordId) {
 
 /// Waits until `witness` has recorded an incarnation of `node` by which the disk `content` counts as outdated.
 fn await_later_incarnation(cluster: &Cluster, witness: usize, node: usize, content: &MemoryEngine) {
-    let (copy, records) = (content.duplicate().log().unwrap(), cluster.disk(witness).log().unwrap());
-    let knows = async || is_outdated(NodeId(node as u64), &*copy, &*records).unwrap();
+    let copy = content.duplicate().log().unwrap();
+    // Only what the witness has synced survives the power cuts that follow.
+    let synced = || cluster.disk(witness).memory.duplicate().log().unwrap();
+    let knows = async || is_outdated(NodeId(node as u64), &*copy, &*synced()).unwrap();
     cluster.run(witness, async |_| until("the witness knows a later incarnation", knows).await);
 }
 

@@ -164,7 +164,7 @@ fn peer(verb: &str, input: &[u8]) -> Vec<u8> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut command = Command::new(here.join("../../.dev/nist/bin/python"));
     command.arg(here.join("tests/peer.py")).arg(verb).stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut child = command.spawn().expect("run scripts/setup --nist");
+    let mut child = command.spawn().expect("run scripts/setup --outside");
     child.stdin.take().expect("a pipe").write_all(input).expect("the input");
     let output = child.wait_with_output().expect("the output");
     assert!(output.status.success());
@@ -180,7 +180,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 #[test]
-#[ignore = "needs scripts/setup --nist"]
+#[ignore = "needs scripts/setup --outside"]
 fn outside_nistitl_reads_ours_and_we_read_its() {
     let records = read_by_peer(&item().write(HEADING).expect("valid"));
     let fields = |at: usize, tags: &[&str]| Value::from_iter(tags.iter().map(|tag| records[at][tag].clone()));

@@ -192,6 +192,7 @@ impl ManifestService {
                 Passenger { interface: origin.interface.into(), ..Passenger::new(origin.sender, &message.journey) };
             // The response delivers the entry's first boarding result, so that result counts as acknowledged.
             blank.vetting.acknowledged = 1;
+            let (others, gets_updates) = (self.other_carriers(origin.interface)?, self.gets_updates(origin.interface)?);
             let edit_entry = |id: RecordId, stored: Option<&Opened<Passenger>>| -> Result<Option<Passenger>> {
                 let mut entry = stored.map_or(&blank, |stored| &stored.body).clone();
                 for traveller in by_entry.get(&id).into_iter().flatten().copied() {
@@ -199,8 +200,9 @@ impl ManifestService {
                 }
                 let was_unanswered = is_unanswered(&entry);
                 (merging.entry)(&mut entry, stored.is_none());
-                // Changes go to the interface that got the first result.
-                if was_unanswered && !is_unanswered(&entry) {
+                // Changes go to the first interface that is sent a result and can be sent its changes.
+                let takes_over = was_unanswered || (gets_updates && !others.contains(&entry.interface));
+                if takes_over && !is_unanswered(&entry) {
                     entry.interface = origin.interface.into();
                 }
                 if origin.misses_response {
@@ -222,7 +224,6 @@ impl ManifestService {
             if done.replanned || message.refers_back() || merging.reaches_others {
                 changed |= self.settle_flight(admitted, flight, origin.sender, &done.flight).await?;
             }
-            let others = self.other_carriers(origin.interface)?;
             let answers =
                 stated.iter().map(|(id, stated)| Some(answer_to(stated, *id, done.entries.get(id)?, &others)));
             let results = answers.flatten().collect();

@@ -45,7 +45,16 @@ fn read_id(id: &str) -> Option<(RecordId, u32)> {
     entry.parse().ok().zip(sequence.parse().ok())
 }
 
+fn is_answering_carrier(declaration: &Declaration) -> bool {
+    is_carrier(declaration) && declaration.outbound.contains(&DataType::Apis)
+}
+
 impl ManifestService {
+    /// Whether changed results are sent through an interface. The empty name stands for a direct call.
+    pub(super) fn gets_updates(&self, interface: &str) -> Result<bool> {
+        Ok(!interface.is_empty() && is_answering_carrier(&self.links.stored_interface(interface)?.declaration))
+    }
+
     /// The other carrier interfaces whose updates `interface` must leave in the agency's queue. A disabled interface
     /// hands its updates over to one of the same format, which may have replaced it.
     pub(super) fn other_carriers(&self, interface: &str) -> Result<Vec<String>> {
@@ -55,8 +64,7 @@ impl ManifestService {
         let asking = self.links.stored_interface(interface)?.declaration;
         let keeps_its_updates = |it: &Declaration| {
             it.name != asking.name
-                && is_carrier(it)
-                && it.outbound.contains(&DataType::Apis)
+                && is_answering_carrier(it)
                 && (it.enabled || it.code(Setting::Format) != asking.code(Setting::Format))
         };
         let declared = self.links.declared_interfaces()?.into_iter().map(|it| it.declaration);

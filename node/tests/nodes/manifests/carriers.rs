@@ -237,6 +237,8 @@ fn a_changed_result_waits_for_the_interface_that_sent_the_traveller() {
         declare(name, format, true);
     }
     let sent = manifest("ZZ7", json!([traveller("Brandtner", "G1000001")]));
+    // An earlier direct call must not leave the traveller's updates to any interface.
+    zz.call("Manifests/Submit", json!({"manifest": sent}));
     zz.call("Manifests/Submit", json!({"interface": "ships", "manifest": sent}));
     analyst.call("Lookouts/Create", lookout("Ivo Brandtner", "refer", "1"));
 

@@ -76,7 +76,7 @@ fn identity(header: &Record<'_>, text: &Record<'_>, is_deletion: bool) -> Result
         None => {
             let control = header.value(9).ok_or_else(|| Error::at(1, 9, "is missing"))?;
             let reference = format!("{}:{control}", header.value(8).unwrap_or_default());
-            Ok((reference.replace(' ', "_"), version.unwrap_or(1)))
+            Ok((reference.replace(' ', "_"), 1))
         }
     }
 }

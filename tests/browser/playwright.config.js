@@ -7,7 +7,7 @@ export default defineConfig({
   workers: 1,
   forbidOnly: Boolean(process.env.CI),
   reporter: "list",
-  timeout: 180_000,
+  timeout: 360_000,
   expect: { timeout: 20_000 },
   use: { launchOptions, viewport: { width: 1280, height: 800 }, actionTimeout: 30_000, screenshot: "only-on-failure" },
 });

@@ -115,6 +115,28 @@ fn people_without_a_real_fbi_number_do_not_share_a_reference() {
 }
 
 #[test]
+fn a_record_without_a_reference_gets_version_1() {
+    let identity = |fields: &[(u32, &str)]| {
+        let item = read(&transaction(fields, &[]), "lookout").expect("valid");
+        (item.reference, item.version)
+    };
+    assert_eq!(identity(&[(18, "EK,BO"), (702, "7")]), ("WVFBI0000:TCN_1".to_string(), 1));
+    assert_eq!(identity(&[(18, "EK,BO"), (701, "W-1"), (702, "7")]), ("W-1".to_string(), 7));
+}
+
+#[test]
+fn a_placeholder_among_other_numbers_is_a_remark_and_no_document() {
+    for number in ["PP-000000000", "AR-999999999", "PP- 999-999", "MD-UNKNOWN", "PP-", "NONE", "000000000"] {
+        let message = transaction(&[(17, number), (17, "PP-900000009"), (18, "EK,BO")], &[]);
+        for data_type in ["lookout", "screening"] {
+            let data = read(&message, data_type).expect("valid").data.expect("valid");
+            assert_eq!(data["documents"], json!([{"kind": "passport", "number": "900000009"}]), "{number}");
+            assert_eq!(data["remarks"], format!("Placeholders in 2.017, not matched: {number}."));
+        }
+    }
+}
+
+#[test]
 fn a_fault_names_its_field_and_cause() {
     let (whole, name) = (booking(), (18, "EK,BO"));
     let mut deletes_photograph = Transaction::read(&whole).expect("valid");

@@ -81,9 +81,10 @@ fn identity(header: &Record<'_>, text: &Record<'_>, is_deletion: bool) -> Result
     }
 }
 
-/// Whether a number stands for "unknown", such as `000000000` or `NONE`.
+/// Whether a number stands for "unknown", such as `000000000`, `999-99-9999` or `NONE`.
 fn is_placeholder(number: &str) -> bool {
-    !number.bytes().any(|it| (b'1'..=b'9').contains(&it)) || number.bytes().all(|it| it == b'9')
+    let is_nines = number.chars().filter(|it| it.is_alphanumeric()).all(|it| it == '9');
+    is_nines || !number.bytes().any(|it| (b'1'..=b'9').contains(&it))
 }
 
 fn data(transaction: &Transaction<'_>, text: &Record<'_>, is_lookout: bool) -> Result<Data, Error> {
@@ -150,8 +151,13 @@ fn person(text: &Record<'_>, is_lookout: bool) -> Result<Data, Error> {
         let numbers = text.values(field).filter(|it| !is_placeholder(it));
         documents.extend(numbers.map(|number| json!({"kind": kind, "number": number})));
     }
+    let mut placeholders = Vec::new();
     for whole in text.values(OTHER_NUMBERS) {
         let (prefix, number) = whole.split_once('-').unwrap_or(("", whole));
+        if is_placeholder(number) {
+            placeholders.push(whole.replace(char::is_control, " "));
+            continue;
+        }
         let known = PREFIXES.iter().find(|(code, _)| prefix.eq_ignore_ascii_case(code));
         documents.push(json!({"kind": known.map_or("other", |it| it.1), "number": number.trim()}));
     }
@@ -159,6 +165,9 @@ fn person(text: &Record<'_>, is_lookout: bool) -> Result<Data, Error> {
     let mut remarks = Vec::new();
     for (field, label) in [(BIRTH_PLACE, "Place of birth (NCIC code)"), (CITIZENSHIP, "Citizenship (NCIC code)")] {
         remarks.extend(text.values(field).map(|code| format!("{label}: {code}.")));
+    }
+    if !placeholders.is_empty() {
+        remarks.push(format!("Placeholders in 2.{OTHER_NUMBERS:03}, not matched: {}.", placeholders.join(", ")));
     }
     let mut notes = text.values(NOTE).chain(text.values(REASON)).map(|it| it.replace(char::is_control, " "));
     let mut data = Data::new();

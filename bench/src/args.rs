@@ -52,6 +52,8 @@ pub enum Phase {
     SelfTest,
     /// PAXLST messages of 400 travellers and of one, and eNOAD notices of 6,000, against the list.
     Manifest,
+    /// Only the eNOAD notices of the phase manifest.
+    Vessel,
     /// A purge of --expired crossings among --kept others, beside inspections.
     Purge,
     /// Searches by name alone among --people crossings.

@@ -73,7 +73,7 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     if args.wants(Phase::SelfTest) {
         run.self_test(&config).await?;
     }
-    if args.wants(Phase::Manifest) {
+    if args.wants(Phase::Manifest) || args.wants(Phase::Vessel) {
         run.manifest(&config).await?;
     }
     if args.wants(Phase::Purge) {
@@ -233,7 +233,9 @@ impl Run<'_> {
         let cluster = self.cluster("manifests").await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
         settle(&cluster).await?;
-        self.report.manifest = manifest::measure(&cluster, self.supply.travellers()).await?;
+        let people = manifest::People::new(config, &self.population, self.supply.travellers());
+        let is_vessel_only = !self.args.wants(Phase::Manifest);
+        self.report.manifest = manifest::measure(&cluster, &people, is_vessel_only).await?;
         self.output.text(&manifest::to_text(&self.report.manifest))
     }
 

@@ -14,7 +14,7 @@ use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
-use model::base::ids::{RecordId, RequestId};
+use model::base::ids::{RecordId, RequestId, to_hex};
 use model::base::limits::{IMAGE_BYTES_MAX, IMAGES_MAX};
 use model::cluster::feature::Feature;
 use model::command::attach_image::AttachImage;
@@ -22,7 +22,7 @@ use model::command::remove::{RemoveRecord, held};
 use model::command::{Command, Outcome};
 use model::identity::ssn;
 use model::keys::seal::Scope;
-use model::records::image::{Image, may_have_images};
+use model::records::image::{IMPORTED_CAPTION, Image, may_have_images};
 use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use proto::v1 as message;
 use raft::groups::Groups;
@@ -165,6 +165,10 @@ impl ImageService {
         }
         let (content, warnings) = self.to_store(admitted, request.content).await?;
         let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &content)?;
+        if is_importing(admitted) && !image.caption.starts_with(IMPORTED_CAPTION) {
+            let reason = format!("must be `{IMPORTED_CAPTION}ID` unless you may update the lookout");
+            return Err(Invalid::new("caption", reason).into());
+        }
         change_answer(self.store_image(admitted, change_id, &record, &image, &content).await?, warnings)
     }
 
@@ -178,8 +182,14 @@ impl ImageService {
         content: &[u8],
     ) -> Result<Outcome, ApiError> {
         let keys = self.records.keys();
-        let id = RecordId::of_image(record.id, keys.ring().content(&image.sha256));
-        let existing = self.attachments::<Image>(record.id).await?;
+        let is_import = image.caption.starts_with(IMPORTED_CAPTION) && self.may_import(admitted, record);
+        let id = match is_import {
+            true => self.imported_id(record.id, &to_hex(&image.sha256)),
+            false => RecordId::of_image(record.id, keys.ring().content(&image.sha256)),
+        };
+        let mut existing = self.attachments::<Image>(record.id).await?;
+        // A shared limit would tell an importer how many other images there are.
+        existing.retain(|other| self.is_imported(record.id, other) == is_import);
         if existing.len() >= IMAGES_MAX && existing.iter().all(|other| other.id != id.to_string()) {
             return Err(Invalid::new("record", format!("has {IMAGES_MAX} images: detach one first")).into());
         }
@@ -215,8 +225,11 @@ impl ImageService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let change_id = request_id(&request.request_id)?;
         let (ref admitted, record) = self.parent_to_change(admitted, &request.record).await?;
-        let (image, _) = self.image_of(&record.header, &request.image).await?;
-        self.detach_from(admitted, DETACH, change_id, &record, image).await
+        let (header, image) = self.image_of(&record.header, &request.image).await?;
+        if is_importing(admitted) && header.id != self.imported_id(image.record, &to_hex(&image.sha256)) {
+            return Err(ApiError::Hidden(Denial::Function));
+        }
+        self.detach_from(admitted, DETACH, change_id, &record, header).await
     }
 
     /// Detaches an image or biometric reference from a record that the caller may change.
@@ -253,7 +266,9 @@ impl ImageService {
         } else {
             self.reader.readable(admitted, &record)?;
         }
-        let images = self.attachments::<Image>(record.get().header.id).await?;
+        let id = record.get().header.id;
+        let mut images = self.attachments::<Image>(id).await?;
+        images.retain(|image| !is_importing(admitted) || self.is_imported(id, image));
         let admitted = also_showing(admitted, images.iter().map(|image| &image.id));
         self.reader
             .release_showing(&admitted, LIST, &[record], message::ListImagesResponse { images, audit: None })

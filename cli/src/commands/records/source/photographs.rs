@@ -3,6 +3,9 @@
 //! A photograph's caption has its picture's id, so no picture is downloaded twice. Looking at a lookout's images is an
 //! audited view, so the lookouts are divided into groups, and a group is skipped while the digest of its pictures is
 //! the one that the last refresh recorded.
+//!
+//! Asking for a missing or hidden lookout earns denial points. A group that has one is therefore recorded as `?`, the
+//! number of its lookouts that were handled, and a shorter digest, and the next refresh continues from there.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +13,21 @@ use channel::paced::Paced;
 use cli_base::output::note;
 use client::{Client, ClientError, ErrorKind, v1};
 use lists::interpol::{Album, Picture};
+use model::access::denial::Denial;
 use model::base::ids::{RecordId, to_hex};
 use model::base::limits::IMAGE_BYTES_MAX;
+use model::records::image::IMPORTED_CAPTION as CAPTION;
 use model::records::source::TEXT_BYTES_MAX;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-const CAPTION: &str = "INTERPOL picture ";
 const DIGEST_CHARS: usize = 8;
 /// As many as fit in a cache validator.
 const GROUPS: usize = TEXT_BYTES_MAX / DIGEST_CHARS;
 const FAILURES_SHOWN_MAX: u64 = 20;
+/// The most missing or hidden lookouts that one command asks for. Each earns up to two denial points, and five suspend
+/// the account.
+const MISSES_MAX: u32 = 2;
 
 /// What a refresh did with photographs.
 #[derive(Debug, Default, Serialize)]
@@ -50,39 +57,107 @@ impl Photographs {
 }
 
 impl Gallery<'_> {
-    /// Returns the digests of the groups that are now up to date. `known` is the result of the last refresh.
-    pub(super) async fn update(&mut self, albums: &[Album], known: &str) -> String {
-        let mut digests = vec!["-".repeat(DIGEST_CHARS); GROUPS];
-        let stop = self.update_groups(albums, known, &mut digests).await.err();
-        self.counts.stopped = stop.map(|stop| stop.to_string());
-        digests.concat()
+    /// Returns what the next refresh needs as `known`. `misses` counts the missing lookouts of all sources.
+    pub(super) async fn update(&mut self, albums: &[Album], known: &str, misses: &mut u32) -> String {
+        let (digests, stopped) = update_all(self, albums, known, misses).await;
+        self.counts.stopped = stopped;
+        digests
     }
+}
 
-    async fn update_groups(
-        &mut self,
-        albums: &[Album],
-        known: &str,
-        digests: &mut [String],
-    ) -> Result<(), ClientError> {
-        let mut groups: BTreeMap<usize, Vec<&Album>> = BTreeMap::new();
-        for album in albums {
-            groups.entry(usize::from(Sha256::digest(&album.reference)[0]) % GROUPS).or_default().push(album);
+/// The lookouts whose photographs are updated.
+trait Lookouts {
+    async fn update_lookout(&mut self, reference: &str, pictures: &[Picture]) -> Result<(), ClientError>;
+    /// Counts and reports a failure.
+    fn fail(&mut self, reference: &str, cause: &str);
+    fn failed(&self) -> u64;
+}
+
+/// Returns the groups' digests, and the reason if it stopped early.
+async fn update_all(
+    lookouts: &mut impl Lookouts,
+    albums: &[Album],
+    known: &str,
+    misses: &mut u32,
+) -> (String, Option<String>) {
+    let mut groups: BTreeMap<usize, Vec<&Album>> = BTreeMap::new();
+    for album in albums {
+        groups.entry(usize::from(Sha256::digest(&album.reference)[0]) % GROUPS).or_default().push(album);
+    }
+    let recorded =
+        |at: usize| known.get(at * DIGEST_CHARS..(at + 1) * DIGEST_CHARS).filter(|_| groups.contains_key(&at));
+    let mut digests = Vec::from_iter((0..GROUPS).map(|at| recorded(at).map_or_else(no_digest, String::from)));
+    for (at, group) in groups {
+        if let Err(cause) = update_group(lookouts, &group, &mut digests[at], misses).await {
+            return (digests.concat(), Some(cause));
         }
-        for (at, group) in groups {
-            let (digest, failed) = (digest(&group), self.counts.failed);
-            if known.get(at * DIGEST_CHARS..(at + 1) * DIGEST_CHARS) != Some(digest.as_str()) {
-                for Album { reference, pictures } in group {
-                    match pictures {
-                        Ok(pictures) => self.update_lookout(reference, pictures).await?,
-                        Err(gap) => self.fail(reference, &gap.to_string()),
-                    }
+    }
+    (digests.concat(), None)
+}
+
+/// Updates a group and its recorded digest. An error ends the work on all groups.
+async fn update_group(
+    lookouts: &mut impl Lookouts,
+    group: &[&Album],
+    recorded: &mut String,
+    misses: &mut u32,
+) -> Result<(), String> {
+    let (digest, failed) = (digest(group), lookouts.failed());
+    if *recorded == digest {
+        return Ok(());
+    }
+    let short = &digest[..DIGEST_CHARS / 2];
+    let handled = recorded.strip_prefix('?').and_then(|rest| rest.strip_suffix(short));
+    let handled = handled.and_then(|count| usize::from_str_radix(count, 16).ok());
+    let mut has_miss = handled.is_some();
+    match group.first().filter(|_| has_miss) {
+        Some(first) => lookouts.fail(
+            &first.reference,
+            "an earlier refresh found a lookout in this entry's group missing or hidden; --force tries it again",
+        ),
+        None => *recorded = no_digest(),
+    }
+    for (at, Album { reference, pictures }) in group.iter().enumerate().skip(handled.unwrap_or(0)) {
+        if *misses >= MISSES_MAX {
+            return Err(format!(
+                "{MISSES_MAX} lookouts are missing or hidden, and another could suspend the account; wait 15 minutes \
+                 before the next refresh"
+            ));
+        }
+        match pictures {
+            Ok(pictures) => match lookouts.update_lookout(reference, pictures).await {
+                Ok(()) => {}
+                Err(error) if is_miss(&error) => {
+                    *misses += 1;
+                    has_miss = true;
+                    lookouts.fail(reference, &format!("the lookout is missing or hidden: {error}"));
                 }
-            }
-            if self.counts.failed == failed {
-                digests[at] = digest;
-            }
+                Err(error) => return Err(error.to_string()),
+            },
+            Err(gap) => lookouts.fail(reference, &gap.to_string()),
         }
-        Ok(())
+        if has_miss {
+            *recorded = format!("?{:03x}{short}", (at + 1).min(0xfff));
+        }
+    }
+    if lookouts.failed() == failed {
+        *recorded = digest;
+    }
+    Ok(())
+}
+
+fn no_digest() -> String {
+    "-".repeat(DIGEST_CHARS)
+}
+
+/// Whether a lookout is missing or hidden. A caller who has only `list-import` is told that a function is lacking.
+fn is_miss(error: &ClientError) -> bool {
+    error.kind == ErrorKind::NotFound || error.code == Denial::Function.code()
+}
+
+impl Lookouts for Gallery<'_> {
+    fn failed(&self) -> u64 {
+        self.counts.failed
     }
 
     async fn update_lookout(&mut self, reference: &str, pictures: &[Picture]) -> Result<(), ClientError> {
@@ -140,4 +215,78 @@ fn digest(group: &[&Album]) -> String {
         hash.update(format!("{reference} {}\n", ids.as_deref().unwrap_or("\t")));
     }
     to_hex(&hash.finalize()[..DIGEST_CHARS / 2])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Refuses the lookouts that are `missing` with an error of this kind and code.
+    struct Cluster {
+        missing: Vec<String>,
+        refusal: (ErrorKind, &'static str),
+        asked: Vec<String>,
+        failures: Vec<String>,
+    }
+
+    impl Lookouts for Cluster {
+        async fn update_lookout(&mut self, reference: &str, _: &[Picture]) -> Result<(), ClientError> {
+            self.asked.push(reference.into());
+            if self.missing.iter().all(|it| it != reference) {
+                return Ok(());
+            }
+            let (kind, code) = (self.refusal.0, self.refusal.1.to_string());
+            Err(ClientError { kind, code, field: None, text: "no".into(), outcome_unknown: false, request_id: None })
+        }
+
+        fn fail(&mut self, reference: &str, _: &str) {
+            self.failures.push(reference.into());
+        }
+
+        fn failed(&self) -> u64 {
+            self.failures.len() as u64
+        }
+    }
+
+    /// The first `missing` of 300 notices have no lookout.
+    fn notices(missing: usize, refusal: (ErrorKind, &'static str)) -> (Vec<Album>, Cluster) {
+        let album = |number: usize| Album { reference: format!("2020/{number}"), pictures: Ok(Vec::new()) };
+        let missing = Vec::from_iter((0..missing).map(|number| album(number).reference));
+        ((0..300).map(album).collect(), Cluster { missing, refusal, asked: Vec::new(), failures: Vec::new() })
+    }
+
+    #[tokio::test]
+    async fn a_missing_lookout_is_passed_and_reported_but_not_asked_for_again() {
+        for refusal in [(ErrorKind::NotFound, "no-record-available"), (ErrorKind::Refused, "FUNC")] {
+            let (albums, mut cluster) = notices(1, refusal);
+            let (known, stopped) = update_all(&mut cluster, &albums, "", &mut 0).await;
+            assert_eq!((stopped, cluster.asked.len(), known.len()), (None, 300, GROUPS * DIGEST_CHARS));
+            assert_eq!(cluster.failures, ["2020/0"]);
+            assert_eq!(update_all(&mut cluster, &albums, &known, &mut 0).await, (known.clone(), None));
+            assert_eq!((cluster.asked.len(), cluster.failed()), (300, 2));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_refresh_stops_before_a_suspension_and_the_next_one_continues() {
+        let (albums, mut cluster) = notices(101, (ErrorKind::Refused, "FUNC"));
+        let mut known = String::new();
+        for refresh in 0..=50 {
+            let mut misses = 0;
+            let (digests, stopped) = update_all(&mut cluster, &albums, &known, &mut misses).await;
+            assert_eq!((misses, stopped.is_some()), if refresh < 50 { (2, true) } else { (1, false) });
+            known = digests;
+        }
+        let mut all = Vec::from_iter(albums.into_iter().map(|album| album.reference));
+        all.sort();
+        cluster.asked.sort();
+        assert_eq!(cluster.asked, all);
+    }
+
+    #[tokio::test]
+    async fn any_other_refusal_stops_a_refresh_at_once() {
+        let (albums, mut cluster) = notices(300, (ErrorKind::Refused, "STATION"));
+        let (_, stopped) = update_all(&mut cluster, &albums, "", &mut 0).await;
+        assert_eq!((stopped.as_deref(), cluster.asked.len()), (Some("no"), 1));
+    }
 }

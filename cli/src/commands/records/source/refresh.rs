@@ -144,6 +144,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     // Crawls are slow, and must not delay the other sources.
     sources.sort_by_key(|info| notices(info).is_some());
     let mut failed = Vec::new();
+    // Denial points add up over all sources.
+    let mut misses = 0;
     // Under `serve`, other nodes refresh the same sources.
     let every = std::env::var(crate::discovery::REFRESH_SECONDS).ok().and_then(|text| text.parse::<u64>().ok());
     let every = every.filter(|_| crate::child::is_supervised());
@@ -165,7 +167,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         };
         let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
         let started = Instant::now();
-        match refresh(globals, &args, &tokens, &info, &mut line).await {
+        match refresh(globals, &args, &tokens, &info, &mut line, &mut misses).await {
             Ok(validators) => record.validators = validators,
             // Stop here: recording the failure and refreshing the other sources would be refused too, and each refusal
             // counts towards suspending the account.
@@ -244,13 +246,14 @@ async fn refresh(
     tokens: &[Token],
     info: &v1::SourceInfo,
     line: &mut Refreshed,
+    misses: &mut u32,
 ) -> Result<Vec<v1::SourceValidator>, Failure> {
     check_urls(&info.urls)?;
     let dir = tempfile::tempdir().map_err(|error| CliError::io("temporary folder", error))?;
     if let Some(service) = notices(info) {
         let user_agent = args.user_agent.as_deref().unwrap_or(USER_AGENT);
         let server = Paced::new(user_agent, &info.urls[0], &args.authorities, tokens)?;
-        return refresh_notices(globals, args, info, (service, server), dir.path(), line).await;
+        return refresh_notices(globals, args, info, (service, server), dir.path(), line, misses).await;
     }
     let Some(validators) = tokio::task::block_in_place(|| download_all(args, tokens, info, dir.path()))? else {
         return Ok(info.validators.clone());
@@ -301,6 +304,7 @@ async fn refresh_notices(
     (service, mut server): (Service, Paced),
     dir: &Path,
     line: &mut Refreshed,
+    misses: &mut u32,
 ) -> Result<Vec<v1::SourceValidator>, Failure> {
     let Crawl { file, mut albums, gap } =
         tokio::task::block_in_place(|| interpol::crawl(&service, |url| server.get(url, REPLY_BYTES_MAX)))?;
@@ -323,7 +327,7 @@ async fn refresh_notices(
     if !guards.dry_run {
         let client = globals.client_for(Function::ListImport)?;
         let mut gallery = Gallery { client, server, source: &info.source, counts: Photographs::default() };
-        validator.etag = gallery.update(&albums, &validator.etag).await;
+        validator.etag = gallery.update(&albums, &validator.etag, misses).await;
         line.photographs = Some(gallery.counts);
     }
     match (gap, report.failure) {

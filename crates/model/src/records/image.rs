@@ -52,10 +52,6 @@ impl Stored for StoredImage {
     const VERSION: u8 = 1;
 }
 
-/// How the caption of an image that an import attaches begins (decision 166).
-#[doc(hidden)]
-pub const IMPORTED_CAPTION: &str = "INTERPOL picture ";
-
 /// Whether records of a kind have images.
 pub fn may_have_images(kind: RecordKind) -> bool {
     kind.spec().has_images

@@ -16,11 +16,12 @@ use lists::interpol::{Album, Picture};
 use model::access::denial::Denial;
 use model::base::ids::{RecordId, to_hex};
 use model::base::limits::IMAGE_BYTES_MAX;
-use model::records::image::IMPORTED_CAPTION as CAPTION;
 use model::records::source::TEXT_BYTES_MAX;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
+/// The node accepts no other start of a caption from an importer (decision 166).
+const CAPTION: &str = "INTERPOL picture ";
 const DIGEST_CHARS: usize = 8;
 /// As many as fit in a cache validator.
 const GROUPS: usize = TEXT_BYTES_MAX / DIGEST_CHARS;

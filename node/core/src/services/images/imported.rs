@@ -12,6 +12,9 @@ use crate::gate::Admitted;
 use crate::services::requests::Call;
 use crate::services::requests::image_need::{function_for, is_open_to_importers};
 
+/// How the caption of an image that an import attaches begins.
+pub(super) const IMPORTED_CAPTION: &str = "INTERPOL picture ";
+
 /// Whether a request is authorised by `list-import`.
 pub(super) fn is_importing(admitted: &Admitted) -> bool {
     admitted.authorised.as_ref().is_some_and(|on| on.function == Some(Function::ListImport))

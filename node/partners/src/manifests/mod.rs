@@ -6,6 +6,7 @@ pub(crate) mod arrivals;
 pub(crate) mod entry;
 mod federated;
 pub(crate) mod flights;
+mod growth;
 pub(crate) mod hits;
 pub(crate) mod identities;
 pub(crate) mod interchange;

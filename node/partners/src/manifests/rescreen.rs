@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
 
 use crate::manifests::amend::{Amendment, Screen};
+use crate::manifests::growth::Growth;
 use crate::manifests::screen::{ManifestScreening, any_lane};
 
 /// A boarding result is withdrawn once its traveller could not be compared with all lookouts for this long. If the
@@ -57,6 +58,7 @@ pub(crate) struct Progress {
     pub incomplete: BTreeSet<RecordId>,
     /// Since when searches for entries with a complete stored result have missed part of the watch set.
     unsearched_since: Option<Instant>,
+    growth: Growth,
 }
 
 /// The entries that a visit screens.
@@ -110,6 +112,12 @@ impl ManifestScreening {
         let Some(Opened { header, body: flight }) = self.manifests.apis_record::<Flight>(id).await? else {
             return Ok(());
         };
+        let size = flight.counts.get(Count::Entries) as usize;
+        match visit {
+            Visit::Written if progress.growth.should_wait(size, Instant::now()) => return Ok(()),
+            Visit::Changed(_) => progress.growth.note_change(Instant::now()),
+            _ => {}
+        }
         let admitted = self.watch_step(node)?;
         let (now, watched_until, sender) = (admitted.at, flight.watched_until, &header.owner);
         if !matches!(visit, Visit::Review) || flight.counts.get(Count::WithFindings) > 0 {

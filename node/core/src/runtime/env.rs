@@ -13,6 +13,7 @@ use model::base::time::{Clock, Entropy, UnixMillis};
 use model::cluster::ailment::Room;
 use raft::storage::Engine;
 use search::Tables;
+use tokio::time::{Instant, sleep_until};
 
 use crate::runtime::journal::Journal;
 use crate::runtime::steps::Steps;
@@ -68,6 +69,9 @@ pub enum Indexes {
     Memory,
 }
 
+/// The last part of a hold, which a blocking thread sleeps through. The runtime's timer can be two milliseconds late.
+const EXACT_HOLD: Duration = Duration::from_millis(3);
+
 /// Where slow work runs: on blocking threads, or inline with a simulated delay so that a simulation is reproducible.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Work {
@@ -84,6 +88,27 @@ impl Work {
         }
         let done = work.await;
         self.run(|| done).await
+    }
+
+    /// Waits until `end`, to hide how long the work before it took. The runtime's timer alone would not: it sleeps whole
+    /// milliseconds from the moment that its thread goes idle, so it keeps the work's fraction of a millisecond.
+    ///
+    /// A hold of any length takes a blocking thread for at most 3 ms, and does not spin.
+    #[doc(hidden)]
+    pub async fn hold_until(self, end: Instant) {
+        if self != Self::Threads {
+            return sleep_until(end).await;
+        }
+        if end > Instant::now() + EXACT_HOLD {
+            sleep_until(end - EXACT_HOLD).await;
+        }
+        if end > Instant::now() {
+            self.run(move || std::thread::sleep(end.saturating_duration_since(Instant::now()))).await;
+        }
+        // The clock is paused, or the runtime gave no thread.
+        if end > Instant::now() {
+            sleep_until(end).await;
+        }
     }
 
     /// Runs the work and waits for it. None if it panicked.
@@ -178,6 +203,29 @@ impl Env {
             indexes: Indexes::Memory,
             work: Work::InPlace(Duration::ZERO),
             steps: Steps::default(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_hold_never_ends_early() {
+        for micros in [0, 300, 2_900, 3_100, 7_500] {
+            let end = Instant::now() + Duration::from_micros(micros);
+            Work::Threads.hold_until(end).await;
+            assert!(Instant::now() >= end, "{micros} µs");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_hold_follows_a_paused_clock() {
+        for work in [Work::Threads, Work::InPlace(Duration::from_secs(1))] {
+            let end = Instant::now() + Duration::from_secs(3_600);
+            work.hold_until(end).await;
+            assert!((end..=end + Duration::from_millis(1)).contains(&Instant::now()), "{work:?}");
         }
     }
 }

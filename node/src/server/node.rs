@@ -202,13 +202,12 @@ impl Node {
         tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
         tasks.spawn(records.clone().keep_tallied(groups.clone(), stopping.clone()).boxed());
         let pointers = PointerKeeper {
-            pointers: Pointers::new(groups.clone(), records.clone()),
+            pointers: Pointers::new(groups.clone(), records.clone(), options.groups_without_pointers),
             work: env.work,
-            above_groups: options.groups_without_pointers,
             missing_groups: metrics.without_pointers.clone(),
         };
         tasks.spawn(stopping.clone().run_until_cancelled_owned(pointers.keep()).boxed());
-        let pointers = Pointers::new(groups.clone(), records.clone());
+        let pointers = Pointers::new(groups.clone(), records.clone(), options.groups_without_pointers);
         let stays = StayIndexer { groups: groups.clone(), records: records.clone(), pointers, work: env.work };
         tasks.spawn(stopping.clone().run_until_cancelled_owned(stays.keep()).boxed());
         let entries = Entries::new(groups.clone(), keys.clone(), env.entropy.clone());
@@ -420,6 +419,7 @@ impl Node {
             colleagues: Arc::default(),
             notices,
             work: env.work,
+            groups_without_pointers: options.groups_without_pointers,
             stopping: stopping.clone(),
             keepers: keepers.clone(),
         };

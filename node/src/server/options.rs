@@ -54,8 +54,8 @@ pub struct Options {
     pub journal_bytes: u64,
     /// The other ports whose lanes use this port node. It keeps their sessions ready for an outage.
     pub served_ports: Vec<PortId>,
-    /// For tests: a cluster keeps pointers, which tell a lane which groups to ask, only if it has more records groups
-    /// than this.
+    /// For tests: with more records groups than this, every lane follows pointers, which tell it which groups to ask.
+    /// A smaller cluster starts them only for an agreement without level 1.
     #[doc(hidden)]
     pub groups_without_pointers: usize,
     /// For tests: how long the record index may wait before it indexes a small number of pending changes.

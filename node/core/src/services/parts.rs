@@ -52,6 +52,8 @@ pub struct Parts {
     pub colleagues: Arc<Colleagues>,
     pub notices: Notices,
     pub work: Work,
+    /// With more records groups than this, every lane follows pointers.
+    pub groups_without_pointers: usize,
     pub stopping: CancellationToken,
     /// Tasks that may finish their writes after the last call was served.
     pub keepers: TaskTracker,

@@ -110,6 +110,7 @@ impl Core {
             store: parts.store.clone(),
             metrics: parts.metrics.clone(),
             keepers: parts.keepers.clone(),
+            work: parts.work,
             accounts_for_everybody: Arc::default(),
             clock_steps: Arc::new(ClockSteps::new(&parts.groups)),
         });
@@ -250,7 +251,8 @@ impl Core {
             writer: writer.clone(),
             operations: operations.clone(),
         });
-        let pointers = Arc::new(Pointers::new(parts.groups.clone(), parts.records.clone()));
+        let pointers =
+            Arc::new(Pointers::new(parts.groups.clone(), parts.records.clone(), parts.groups_without_pointers));
         let stays = Arc::new(StayReader {
             groups: parts.groups.clone(),
             records: parts.records.clone(),
@@ -259,6 +261,7 @@ impl Core {
             crossings: crossings.clone(),
             case_reader: case_reader.clone(),
             pointers: pointers.clone(),
+            work: parts.work,
             terms: Default::default(),
             visas: Default::default(),
         });
@@ -272,6 +275,7 @@ impl Core {
             manifests: manifests.clone(),
             stays: stays.clone(),
             pointers: pointers.clone(),
+            work: parts.work,
         });
         let document_check = Arc::new(DocumentCheck {
             lookup: documents.clone(),

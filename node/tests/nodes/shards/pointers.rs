@@ -2,11 +2,11 @@
 //! or plate to the records that have it.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use model::access::function::Function;
 use model::access::grants::Grants;
-use model::access::principal::{ClassId, Principal};
+use model::access::principal::{Category, ClassId, Principal};
 use model::base::ids::RecordId;
 use model::command::envelope::Caller;
 use model::records::record::Dataset;
@@ -18,11 +18,13 @@ use serde_json::{Value, json};
 use crate::cases::retention::{counts, order, tables_naming, travel_to};
 use crate::cluster::people::Person;
 use crate::cluster::{Cluster, DEADLINE, eventually};
-use crate::interfaces::each;
+use crate::interfaces::{Hub, each};
 
 /// The port node of [`Cluster::behind_a_port`].
 const PORT: usize = 4;
 const MANY: u16 = 12;
+/// How long an officer who sees only some crossings is held after a read without pointers.
+const LONG_TICK: Duration = Duration::from_millis(200);
 
 fn try_call(cluster: &Cluster, agency: &str, method: &str, request: Value) -> Result<Value, String> {
     let channel = cluster.run(1, async |channel| channel);
@@ -129,6 +131,90 @@ fn a_filtered_history_is_read_on_past_the_crossings_of_another_vehicle() {
     let request = json!({ "lane": "1", "plate": "TX 4471KLM", "travellers": [ivo] });
     let answer = try_call(&cluster, "USCG", "Primary/Inspect", request).unwrap();
     assert_eq!(each(&answer["vehicle_crossings"], "id"), json!([own]));
+}
+
+fn duration_of(call: impl FnOnce() -> Value) -> Duration {
+    let begun = Instant::now();
+    call();
+    begun.elapsed()
+}
+
+/// One call that is shorter than [`LONG_TICK`] proves that it was not held for it. Slower ones prove nothing.
+fn await_no_long_tick(call: impl Fn() -> Value) {
+    eventually(|| (duration_of(&call) < LONG_TICK).then_some(()));
+}
+
+/// The lane's answer about a traveller with a visa.
+fn examine(cluster: &Cluster, agency: &str, traveller: &Value, visa: &str) -> Value {
+    let request = json!({ "inspection": { "lane": "1", "travellers": [traveller] },
+        "scans": [{ "traveller": 1, "visa": visa }] });
+    try_call(cluster, agency, "Primary/Examine", request).unwrap()["travellers"][0].take()
+}
+
+#[test]
+fn an_agreement_without_level_one_starts_pointers_that_only_its_callers_follow() {
+    let functions = [Function::PrimaryQuery, Function::CrossingRecord];
+    let hub = Hub::start(&[("ann", Category::General, &functions, Dataset::ALL)]);
+    let partner = hub.agree("FBI", "isa", json!({ "functions": [Function::PrimaryQuery], "levels": ["3"] }));
+    await_coverage(&hub.cluster);
+    let ivo = traveller("Ivo Brandt", "G1000001");
+    let request = json!({ "lane": "1", "travellers": [ivo] });
+
+    // A new crossing has no pointer yet, so only a direct read finds it at once.
+    let ann = hub.user("ann");
+    for _ in 0..3 {
+        let decision = json!({ "encounter": hub.cluster.clock(1).new_id(), "lane": "1",
+            "travellers": [{ "traveller": ivo, "disposition": "departed" }] });
+        let id = ann.call("Primary/Dispose", decision)["crossings"][0].take();
+        assert_eq!(ann.call("Primary/Inspect", request.clone())["travellers"][0]["crossings"][0]["id"], id);
+    }
+    await_no_long_tick(|| {
+        let answer = partner.call("Primary/Inspect", request.clone());
+        assert_eq!(answer["travellers"][0]["crossings"], json!([]));
+        answer
+    });
+}
+
+#[test]
+fn the_first_round_and_the_count_of_a_visas_entries_get_the_long_tick_only_without_pointers() {
+    for without_pointers in [usize::MAX, 0] {
+        let cluster = Cluster::with_groups(2, Cuts::by(by_agency), without_pointers);
+        let ivo = traveller("Ivo Brandt", "G1000001");
+        let visa = json!({ "kind": "visa", "number": "N4471902", "country": "USA", "names": ["Ivo Brandt"],
+            "visa_class": "B1/B2", "visa_entries": "one" });
+        let visa = try_call(&cluster, "USCG", "Documents/Create", json!({ "document": visa })).unwrap()["id"].take();
+        let own = cross(&cluster, "USCG", &ivo, "", "departed");
+        cross(&cluster, "CBP", &ivo, "", "departed");
+        let with_visa = || examine(&cluster, "USCG", &ivo, "N4471902:USA");
+        eventually(|| (history(&cluster, "USCG", &ivo) == json!([own])).then_some(()));
+        eventually(|| (with_visa()["visa"]["id"] == visa).then_some(()));
+        if without_pointers == 0 {
+            await_no_long_tick(with_visa);
+            eventually(|| (each(&with_visa()["crossings"], "id") == json!([own])).then_some(()));
+        } else {
+            assert!(duration_of(|| inspect(&cluster, "USCG", &ivo)) >= LONG_TICK);
+            assert!(duration_of(with_visa) >= 2 * LONG_TICK);
+        }
+    }
+}
+
+#[test]
+fn a_list_of_papers_does_not_stop_an_officer_who_sees_only_some_crossings_from_following_pointers() {
+    let cluster = Cluster::with_groups(2, Cuts::by(by_agency), 0).behind_a_port();
+    let celia =
+        json!({ "mrz": "P<COLFISKOTSKY<<CELIA<<<<<<<<<<<<<<<<<<<<<<<\nK105169446COL9802171F3506307<<<<<<<<<<<<<<04" });
+    let zone = "VNUSAFISKOTSKY<<CELIA<<<<<<<<<<<<<<<<<<<<<<<\nK105169446COL9802171F3506307B3BGT00775636475";
+    let visa = json!({ "kind": "visa", "number": "J4392432", "country": "USA", "names": ["Celia Fiskotsky"],
+        "birth_date": "1998-02-17", "nationality": "COL", "expires": "2035-06-30", "visa_class": "B1/B2" });
+    let id = try_call(&cluster, "USCG", "Documents/Create", json!({ "document": visa })).unwrap()["id"].take();
+    await_coverage(&cluster);
+    eventually(|| (examine(&cluster, "CBP", &celia, zone)["visa"]["id"] == id).then_some(()));
+    // Both officers ask every group for papers, but only one also asks for pointers.
+    let queries_of = |agency: &str| {
+        cluster.queries_for(|| assert_eq!(examine(&cluster, agency, &celia, zone)["visa"]["id"], id, "{agency}"))
+    };
+    eventually(|| (queries_of("USCG") > queries_of("CBP")).then_some(()));
+    await_no_long_tick(|| examine(&cluster, "USCG", &celia, zone));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Reads crossings with the visibility of the caller.
 
+pub(crate) mod padding;
 pub(crate) mod sight;
 
 use std::sync::{Arc, LazyLock};

@@ -1,17 +1,11 @@
 //! Which crossings and documents the groups must filter out for a caller.
 
-use std::time::Duration;
-
 use model::records::labels::Label;
 use model::records::record::Dataset;
 use model::storage::pointers::Sight;
 
 use crate::gate::Admitted;
 use crate::gate::cut::Visibility;
-
-/// A read's duration is rounded up to a multiple of this when groups must open each record to tell whether it is
-/// hidden, so that timing does not reveal hidden records. It is long because a commuter has thousands of crossings.
-pub(crate) const FILTER_TICK: Duration = Duration::from_millis(200);
 
 /// The filter (`Sight`) by which groups leave out what the caller may not see. None if no filter is needed: all
 /// crossings are of level 1, so a caller who sees level 1 and enhanced documents sees everything in their datasets.
@@ -20,6 +14,11 @@ pub(crate) fn sight_of(admitted: &Admitted, with_enhanced: bool) -> Option<Sight
     let labels = grants.labels();
     let is_partial = !with_enhanced || !labels.contains(&Label::LevelOne);
     is_partial.then(|| Sight { labels: labels.iter().map(Label::to_string).collect(), with_enhanced })
+}
+
+/// Whether a filter leaves out the crossings of some agencies.
+pub(crate) fn hides_owners(sight: &Sight) -> bool {
+    !sight.labels.contains(&Label::LevelOne.to_string())
 }
 
 pub(crate) fn has_dataset(admitted: &Admitted, dataset: Dataset) -> bool {

@@ -21,7 +21,8 @@ use crate::runtime::error::{ApiError, Result};
 use crate::services::shards::LOCAL_AGE_MAX;
 use crate::services::shards::reach::{is_up, out_of_reach};
 
-/// Pointers are used only above this many records groups. Querying fewer groups costs less than maintaining pointers.
+/// Up to this many records groups, querying them all costs less than maintaining pointers. Such a cluster keeps them
+/// only for callers who see just some agencies' crossings.
 pub const GROUPS_WITHOUT_POINTERS: usize = 8;
 
 /// The interval between rounds. After a round, the leader claims that its pointers are complete up to a log index. The
@@ -48,9 +49,6 @@ const OUTDATED_MAX: usize = 2_048;
 pub struct PointerKeeper {
     pub pointers: Pointers,
     pub work: Work,
-    /// Pointers are started once the cluster has more records groups than this. Once started, they are always
-    /// maintained.
-    pub above_groups: usize,
     pub missing_groups: IntGauge,
 }
 
@@ -120,7 +118,7 @@ impl PointerKeeper {
     fn polls_leaders(&self) -> bool {
         let groups = &self.pointers.groups;
         let is_port = groups.layout().ok().flatten().is_some_and(|it| it.ports.contains_key(&groups.router().me()));
-        let is_wanted = || groups.routing().is_ok_and(|routing| routing.shares().count() > self.above_groups);
+        let is_wanted = || groups.routing().is_ok_and(|routing| self.pointers.are_wanted(&routing));
         !is_port && (groups.has_pointer_claims() || is_wanted())
     }
 
@@ -144,7 +142,7 @@ impl PointerKeeper {
         let Ok(routing) = self.pointers.groups.routing() else { return };
         let groups = routing.shares().count();
         let covered = self.pointers.covered(&routing).map(|it| it.groups.len());
-        let missing = if groups > self.above_groups { groups - covered.unwrap_or(0) } else { 0 };
+        let missing = if self.pointers.are_wanted(&routing) { groups - covered.unwrap_or(0) } else { 0 };
         self.missing_groups.set(missing as i64);
     }
 
@@ -154,7 +152,7 @@ impl PointerKeeper {
         let generation = if shares.is_empty() { None } else { self.pointers.generation()? };
         let Some(generation) = generation else { return Ok(BTreeMap::new()) };
         let (mut led, mut first) = (Vec::<(Share, LeaderState)>::new(), Vec::new());
-        let is_wanted = routing.shares().count() > self.above_groups;
+        let is_wanted = self.pointers.are_wanted(&routing);
         let mut has_resumed = false;
         for share in shares {
             let known = before.remove(&share.id());

@@ -2,8 +2,9 @@
 //! that its pointers name, or else in one round from all groups.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use futures_util::future::{join_all, try_join, try_join_all};
+use futures_util::future::{join_all, try_join, try_join_all, try_join3};
 use model::base::ids::{GroupId, RecordId, SlotId};
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, SLOTS};
 use model::base::time::UnixMillis;
@@ -18,7 +19,12 @@ use crate::records::lane_queries::{PartyRows, bytes_max};
 use crate::records::sharded::StoreTimeline;
 use crate::records::{DATASET, batches};
 use crate::runtime::error::{ApiError, Result};
+use crate::services::crossings::padding::Padding;
+use crate::services::crossings::sight::hides_owners;
 use crate::services::shards::reach::Reach;
+
+/// The longest round trip over which a small cluster's pointers are followed. Two of them fit well into one tick.
+const NEAR: Duration = Duration::from_millis(5);
 
 /// What one request reads.
 pub struct Reading<'a> {
@@ -32,6 +38,8 @@ pub struct Reading<'a> {
     /// The groups whose documents are wanted.
     pub documents_of: &'a BTreeSet<GroupId>,
     pub at: UnixMillis,
+    /// Learns whether a group was asked without pointers.
+    pub(crate) padding: &'a Padding,
 }
 
 impl Reading<'_> {
@@ -41,6 +49,11 @@ impl Reading<'_> {
 
     fn needs_any(&self, share: &Share) -> bool {
         self.lists.iter().any(|list| self.needs(share, list))
+    }
+
+    /// Whether it reads crossings, manifest entries or I-94s, which groups filter by their owner.
+    fn has_owned_lists(&self) -> bool {
+        self.lists.iter().any(|list| list.dataset != DATASET && !list.tokens.is_empty())
     }
 
     /// Decoy slots, which are queried only as padding. An enhanced document, and the crossings made with it, are hidden
@@ -58,15 +71,24 @@ impl Reading<'_> {
 }
 
 impl Pointers {
-    /// Whether [`Self::read`] would find the records of every group by pointers.
-    pub fn cover_all(&self, reach: &Reach) -> bool {
-        let has_all = |covered: &Covered| reach.routing.shares().all(|share| covered.groups.contains(&share.id()));
-        reach.missing.is_empty() && self.covered(&reach.routing).is_some_and(|covered| has_all(&covered))
+    /// Whether [`Self::read`] can spare every caller from asking all groups.
+    pub fn are_in_use(&self, reach: &Reach) -> bool {
+        self.is_large(&reach.routing) && reach.missing.is_empty() && self.covered(&reach.routing).is_some()
     }
 
-    /// Whether [`Self::read`] can avoid asking every group.
-    pub fn are_in_use(&self, reach: &Reach) -> bool {
-        reach.missing.is_empty() && self.covered(&reach.routing).is_some()
+    /// Whether to follow the pointers of the groups that are covered.
+    fn may_follow(&self, reach: &Reach, reading: &Reading<'_>) -> bool {
+        // A group that is down may have records without pointers.
+        if reading.reads_all_groups || !reach.missing.is_empty() {
+            return false;
+        }
+        let is_large = self.is_large(&reach.routing);
+        if reading.has_owned_lists() && reading.sight.is_some_and(hides_owners) {
+            // Pointers spare this caller the long tick of a scan, but take a second round trip.
+            return is_large || reach.routing.shares().all(is_near);
+        }
+        // Papers have no pointers, so every group is asked anyway.
+        is_large && !reading.lists.iter().any(List::is_of_papers)
     }
 
     /// Reads the first records of each list. Groups that do not answer are added to `reach.missing`.
@@ -75,10 +97,7 @@ impl Pointers {
         if reading.lists.is_empty() {
             return all;
         }
-        // A group that is down may have records without pointers.
-        let may_follow =
-            !reading.reads_all_groups && reach.missing.is_empty() && !reading.lists.iter().any(List::is_of_papers);
-        if let Some(covered) = may_follow.then(|| self.covered(&routing)).flatten() {
+        if let Some(covered) = self.may_follow(reach, reading).then(|| self.covered(&routing)).flatten() {
             match reach.within_half(Box::pin(follow(&routing, &covered, reading))).await {
                 Ok(found) => return found,
                 Err(error) => tracing::debug!(code = error.code(), "an inspection asks every group"),
@@ -105,12 +124,20 @@ impl Pointers {
     }
 }
 
+fn is_near(share: &Share) -> bool {
+    let group = share.group();
+    !group.is_mirror() || group.staleness_and_round_trip().is_some_and(|(_, round_trip)| round_trip <= NEAR)
+}
+
 fn merge(all: &mut [Listed], parts: Vec<Listed>) {
     all.iter_mut().zip(parts).for_each(|(listed, part)| listed.merge(part));
 }
 
 /// A group's own part of each list.
 async fn query_group(routing: &Routing, share: &Share, reading: &Reading<'_>, has_level: bool) -> Result<Vec<Listed>> {
+    if reading.has_owned_lists() {
+        reading.padding.note_scan();
+    }
     if !has_level {
         return Box::pin(query_older_node(routing, share, reading)).await;
     }
@@ -124,7 +151,7 @@ async fn query_group(routing: &Routing, share: &Share, reading: &Reading<'_>, ha
 }
 
 /// Reads the lists by following pointers. Fails if any group that it needs does not answer. Groups whose pointers are
-/// not current are asked directly.
+/// not current are asked directly, and so are all groups for papers.
 async fn follow(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> Result<Vec<Listed>> {
     let mut direct = Vec::new();
     for share in routing.shares() {
@@ -132,12 +159,31 @@ async fn follow(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> 
             direct.push(query_group(routing, share, reading, true));
         }
     }
-    let (parts, mut all) = try_join(try_join_all(direct), pointed_records(routing, covered, reading)).await?;
+    let (papers, pointed) = (covered_papers(routing, covered, reading), pointed_records(routing, covered, reading));
+    let (parts, papers, mut all) = try_join3(try_join_all(direct), papers, pointed).await?;
+    for ((listed, _), part) in all.iter_mut().zip(reading.lists).filter(|(_, list)| list.is_of_papers()).zip(papers) {
+        *listed = part;
+    }
     parts.into_iter().for_each(|parts| merge(&mut all, parts));
     Ok(all)
 }
 
-/// The covered groups' part of each list.
+/// The covered groups' part of each list of papers.
+async fn covered_papers(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> Result<Vec<Listed>> {
+    let lists = Vec::from_iter(reading.lists.iter().filter(|list| list.is_of_papers()).cloned());
+    let of_papers = Reading { lists: &lists, ..*reading };
+    let (mut all, mut calls) = (vec![Listed::default(); lists.len()], Vec::new());
+    for share in routing.shares() {
+        if covered.groups.contains(&share.id()) && of_papers.needs_any(share) {
+            calls.push(query_group(routing, share, &of_papers, true));
+        }
+    }
+    let answers = try_join_all(calls).await?;
+    answers.into_iter().for_each(|parts| merge(&mut all, parts));
+    Ok(all)
+}
+
+/// The covered groups' part of each list. Lists of papers stay empty.
 async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> Result<Vec<Listed>> {
     let mut pointers = read_pointers(routing, covered.generation, reading).await?;
     let (mut all, mut wanted) = (Vec::new(), BTreeMap::<GroupId, (&Share, BTreeSet<(Dataset, RecordId)>)>::new());
@@ -180,7 +226,7 @@ async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading
 async fn read_pointers(routing: &Routing, generation: u32, reading: &Reading<'_>) -> Result<Vec<Vec<Pointed>>> {
     let lists = reading.lists;
     let mut by_group = BTreeMap::<GroupId, (&Share, Vec<usize>, Vec<List>)>::new();
-    for (index, list) in lists.iter().enumerate() {
+    for (index, list) in lists.iter().enumerate().filter(|(_, list)| !list.is_of_papers()) {
         for token in &list.tokens {
             let share = routing.holder(slot_of(*token))?;
             let (_, indexes, group_lists) = by_group.entry(share.id()).or_insert((share, Vec::new(), Vec::new()));

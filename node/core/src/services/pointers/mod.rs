@@ -2,6 +2,7 @@
 //! lane ask a fixed number of groups (decision 86). This module decides which pointers a record has, sends them to
 //! their slots, and tracks which groups are *covered*, that is, have current pointers.
 
+mod demand;
 pub mod keeper;
 pub mod lists;
 
@@ -30,6 +31,7 @@ use raft::outbox::of_the_cluster;
 use raft::routing::{Routing, Share};
 use tokio::time::{Instant, sleep, timeout};
 
+use self::demand::Demand;
 use crate::records::{CROSSINGS, Records, batches};
 use crate::runtime::error::{ApiError, Result};
 use crate::services::manifests::ManifestReader;
@@ -61,12 +63,26 @@ struct Known {
 pub struct Pointers {
     groups: Groups,
     records: Records,
+    /// A cluster with more records groups than this is *large*.
+    above_groups: usize,
+    demand: Demand,
     known: Mutex<Option<Known>>,
 }
 
 impl Pointers {
-    pub fn new(groups: Groups, records: Records) -> Self {
-        Self { groups, records, known: Mutex::default() }
+    pub fn new(groups: Groups, records: Records, above_groups: usize) -> Self {
+        Self { groups, records, above_groups, demand: Demand::default(), known: Mutex::default() }
+    }
+
+    /// Whether following pointers costs less than asking every group.
+    fn is_large(&self, routing: &Routing) -> bool {
+        routing.shares().count() > self.above_groups
+    }
+
+    /// Whether the groups should start to keep pointers. Once started, they are always maintained.
+    fn are_wanted(&self, routing: &Routing) -> bool {
+        let now = self.records.keys().now();
+        self.is_large(routing) || self.groups.get(GroupId::Directory).is_ok_and(|it| self.demand.exists(it, now))
     }
 
     /// Whether every core node knows the queries and commands of pointers.

@@ -11,7 +11,6 @@ use model::base::time::UnixMillis;
 use model::cluster::time::Hold;
 use model::identity::licence::LicenceKind;
 use model::records::crossing::Wanted;
-use model::records::labels::Label;
 use model::records::record::StoredRecord;
 use model::records::travel_document::ShownDocument;
 use model::screening::verdict::history_flags;
@@ -20,13 +19,15 @@ use model::storage::view::Timed;
 use raft::groups::Groups;
 use raft::routing::Share;
 use search::presented::Presented;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
 use crate::gate::Admitted;
 use crate::records::lane_lists::{List, Listed, may_be_current};
-use crate::records::{CROSSINGS, Records};
+use crate::records::{CROSSINGS, DATASET, Records};
+use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
-use crate::services::crossings::sight::{FILTER_TICK, has_dataset, sight_of};
+use crate::services::crossings::padding::Padding;
+use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::crossings::{CrossingReader, VisibleCrossing};
 use crate::services::documents::{DocumentLookup, IssuerRecords, holders_of};
 use crate::services::manifests::ManifestReader;
@@ -35,7 +36,6 @@ use crate::services::pointers::Pointers;
 use crate::services::pointers::lists::Reading;
 use crate::services::primary::crossings::before;
 use crate::services::primary::lane::Party;
-use crate::services::requests::{TICK, tick_after};
 use crate::services::search::input::QueryInput;
 use crate::services::shards::reach::{Reach, is_up, out_of_reach};
 use crate::services::stays::{EntryAdviser, StayReader, StayRows, person_of};
@@ -122,11 +122,18 @@ fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
     all.into_iter().filter_map(|it| it.documents.first()).map(|shown| shown.number.as_str()).collect()
 }
 
+/// Whether a group may be asked for one of some lists. Lists of documents are only for other nodes, which an island
+/// does not ask.
+fn may_read_any(lists: &[List], on_island: bool) -> bool {
+    lists.iter().any(|list| list.dataset != DATASET || !on_island)
+}
+
 /// How lists are read; see [`Reading`].
 struct Scope<'a> {
     at: UnixMillis,
     sight: Option<&'a Sight>,
     reads_all_groups: bool,
+    padding: &'a Padding,
 }
 
 /// The caller who reads a party's crossings.
@@ -135,6 +142,7 @@ struct Reader<'a> {
     admitted: &'a Admitted,
     with_enhanced: bool,
     sight: Option<&'a Sight>,
+    padding: &'a Padding,
 }
 
 /// The reference time for recent crossings. An unconfirmed clock jump must not make a refusal or referral look old.
@@ -155,6 +163,7 @@ pub struct RoundReader {
     pub(crate) stays: Arc<StayReader>,
     pub(crate) adviser: Arc<EntryAdviser>,
     pub(crate) pointers: Arc<Pointers>,
+    pub(crate) work: Work,
 }
 
 impl RoundReader {
@@ -182,21 +191,15 @@ impl RoundReader {
         let papers = self.paper_lists(admitted, &reach, &[&input.presented], false);
         let sight = (reach.is_sharded() && !self.crossings.sees_enhanced_documents(admitted)).then(Sight::default);
         let reads_all_groups = sight.is_some() && !admitted.visibility.at_the_lane();
-        self.read_lists(
-            Scope { at: admitted.at, sight: sight.as_ref(), reads_all_groups },
-            reach,
-            &mut Vec::new(),
-            numbers_of(input.by_document()),
-            papers,
-        )
-        .await
-        .0
+        let padding = Padding::default();
+        let scope = Scope { at: admitted.at, sight: sight.as_ref(), reads_all_groups, padding: &padding };
+        self.read_lists(scope, reach, &mut Vec::new(), numbers_of(input.by_document()), papers).await.0
     }
 
     /// Reads lists, and the papers and issuer records that this node may lack.
     async fn read_lists(
         &self,
-        Scope { at, sight, reads_all_groups }: Scope<'_>,
+        Scope { at, sight, reads_all_groups, padding }: Scope<'_>,
         mut reach: Reach,
         lists: &mut Vec<List>,
         mut numbers: Vec<&str>,
@@ -211,7 +214,7 @@ impl RoundReader {
         let numbers = Vec::from_iter(numbers.iter().filter_map(|number| self.documents.document_number_token(number)));
         lists.extend(numbers.iter().copied().map(List::documents));
         lists.extend_from_slice(&papers);
-        let reading = Reading { lists, sight, reads_all_groups, documents_of: &documents_of, at };
+        let reading = Reading { lists, sight, reads_all_groups, documents_of: &documents_of, at, padding };
         let mut listed = self.pointers.read(&mut reach, &reading).await;
         let of_papers = listed.split_off(count + numbers.len());
         let answered =
@@ -245,8 +248,7 @@ impl RoundReader {
         let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
         let sight = sight_of(admitted, with_enhanced);
         let (may_have_hidden, sight) = (sight.is_some(), sight.filter(|_| self.pointers.has_level()));
-        let hides_owners = sight.as_ref().is_some_and(|it| !it.labels.contains(&Label::LevelOne.to_string()));
-        let tick = if hides_owners && !self.pointers.cover_all(&reach) { FILTER_TICK } else { TICK };
+        let padding = Padding::default();
         let (has_crossings, limit) = (has_dataset(admitted, CROSSINGS), CROSSINGS_AT_THE_LANE_MAX);
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
@@ -290,14 +292,14 @@ impl RoundReader {
         let reads_all_groups = admitted.recheck.is_some();
         let has_visa_zone = party.visas.iter().flatten().any(|visa| visa.holder.is_some());
         let papers = self.paper_lists(admitted, &reach, &party.presented(), has_visa_zone);
-        let scope = Scope { at: admitted.at, sight: sight.as_ref(), reads_all_groups };
+        let scope = Scope { at: admitted.at, sight: sight.as_ref(), reads_all_groups, padding: &padding };
         let (mut round, mut listed) = self.read_lists(scope, reach, &mut lists, numbers, papers).await;
         let mut i94s = listed.split_off(manifests).into_iter();
         for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {
             rows.i94s = has_list.then(|| i94s.next()).flatten();
         }
 
-        let reader = Reader { admitted, with_enhanced, sight: sight.as_ref() };
+        let reader = Reader { admitted, with_enhanced, sight: sight.as_ref(), padding: &padding };
         let entries = listed.split_off(histories);
         let (reach, mut of_people) = (&round.reach, lists[all.len()..].iter().zip(listed.split_off(all.len())));
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
@@ -336,9 +338,9 @@ impl RoundReader {
         let mut entries = entries.into_iter();
         round.manifests.extend(has_manifest_list.into_iter().map(|has_list| has_list.then(|| entries.next())?));
         round.stays = stays;
-        if may_have_hidden && (has_crossings || lists.len() > histories) {
+        if may_have_hidden && (has_crossings || may_read_any(&lists[histories..], admitted.on_island)) {
             let _parked = admitted.park();
-            sleep_until(tick_after(begun, Instant::now(), tick)).await;
+            self.work.hold_until(padding.end(begun, sight.as_ref(), &round.reach.routing)).await;
         }
         Round { crossings, missing, ..round }
     }
@@ -430,12 +432,12 @@ impl RoundReader {
 
     /// The next part of a list. It needs every group that may have some of it.
     async fn read_on(&self, reader: Reader<'_>, reach: &Reach, list: List) -> Result<Listed, ApiError> {
-        let (Reader { admitted, sight, .. }, reads_all_groups) = (reader, reader.admitted.recheck.is_some());
+        let (Reader { admitted, sight, padding, .. }, reads_all_groups) = (reader, reader.admitted.recheck.is_some());
         admitted.left()?;
         let (mut reach, mut listed) = (reach.clone(), Vec::new());
         if reach.missing.is_empty() {
-            let reading =
-                Reading { lists: &[list], sight, reads_all_groups, documents_of: &BTreeSet::new(), at: admitted.at };
+            let (lists, documents_of) = (&[list], &BTreeSet::new());
+            let reading = Reading { lists, sight, reads_all_groups, documents_of, at: admitted.at, padding };
             listed = self.pointers.read(&mut reach, &reading).await;
         }
         reach.routing.whole()?;
@@ -457,14 +459,24 @@ impl RoundReader {
             return reach.of_all(Box::pin(self.documents.is_primary_only(number))).await;
         }
         let (now, sight, mut lists) = (self.records.keys().now(), Sight::default(), Vec::new());
-        let (round, _) = Box::pin(self.read_lists(
-            Scope { at: now, sight: Some(&sight), reads_all_groups: false },
-            reach.clone(),
-            &mut lists,
-            vec![number],
-            Vec::new(),
-        ))
-        .await;
+        let padding = Padding::default();
+        let scope = Scope { at: now, sight: Some(&sight), reads_all_groups: false, padding: &padding };
+        let (round, _) = Box::pin(self.read_lists(scope, reach.clone(), &mut lists, vec![number], Vec::new())).await;
         self.documents.known_documents(number, None, &round.documents)?.has_enhanced()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::base::ids::Token;
+
+    use super::*;
+
+    #[test]
+    fn an_island_waits_for_no_list_of_documents() {
+        let documents = [List::documents(Token([1; 16]))];
+        let crossings = [List { dataset: CROSSINGS, ..documents[0].clone() }];
+        assert!(!may_read_any(&documents, true) && !may_read_any(&[], false));
+        assert!(may_read_any(&documents, false) && may_read_any(&crossings, true));
     }
 }

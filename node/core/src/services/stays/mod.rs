@@ -32,6 +32,7 @@ use self::visas::RecentVisas;
 pub use self::visas::read_visa;
 use crate::records::Records;
 use crate::runtime::decoded::Decoded;
+use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::CaseReader;
 use crate::services::crossings::CrossingReader;
@@ -48,6 +49,7 @@ pub struct StayReader {
     pub(crate) crossings: Arc<CrossingReader>,
     pub(crate) case_reader: Arc<CaseReader>,
     pub(crate) pointers: Arc<Pointers>,
+    pub(crate) work: Work,
     pub(crate) terms: Decoded<Terms>,
     pub(crate) visas: RecentVisas,
 }

@@ -12,6 +12,7 @@ use super::StayReader;
 use crate::gate::Admitted;
 use crate::records::lane_lists::List;
 use crate::runtime::error::ApiError;
+use crate::services::crossings::padding::Padding;
 use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::pointers::Pointers;
 use crate::services::pointers::lists::Reading;
@@ -21,11 +22,20 @@ use crate::services::shards::reach::{Reach, out_of_reach};
 const FIRST_PAGE: usize = 16;
 const LARGEST_PAGE: usize = 128;
 
+/// The request for which a traveller's records are read.
+#[derive(Clone, Copy)]
+pub(super) struct Asker<'a> {
+    pub admitted: &'a Admitted,
+    pub reach: &'a Reach,
+    pub padding: &'a Padding,
+}
+
 /// A cursor over the records of a dataset that have any of some tokens, newest first and without any access check.
 pub(super) struct Pages<'a> {
     pointers: &'a Pointers,
     admitted: &'a Admitted,
     reach: Reach,
+    padding: &'a Padding,
     sight: Option<Sight>,
     reads_all_groups: bool,
     /// None at the end of the list.
@@ -35,17 +45,13 @@ pub(super) struct Pages<'a> {
 
 impl<'a> Pages<'a> {
     /// The groups leave out what they know to be hidden from the caller.
-    pub fn new(
-        reader: &'a StayReader,
-        admitted: &'a Admitted,
-        reach: &Reach,
-        dataset: Dataset,
-        tokens: Vec<Token>,
-    ) -> Self {
+    pub fn new(reader: &'a StayReader, asker: Asker<'a>, dataset: Dataset, tokens: Vec<Token>) -> Self {
+        let Asker { admitted, reach, padding } = asker;
         Self {
             pointers: &reader.pointers,
             admitted,
             reach: reach.clone(),
+            padding,
             sight: sight_of(admitted, reader.crossings.sees_enhanced_documents(admitted)),
             reads_all_groups: !has_dataset(admitted, dataset) || admitted.recheck.is_some(),
             rest: Some(List { dataset, tokens, after: None, limit: FIRST_PAGE, is_by_document: false }),
@@ -75,6 +81,7 @@ impl<'a> Pages<'a> {
             reads_all_groups: self.reads_all_groups,
             documents_of: &documents_of,
             at: self.admitted.at,
+            padding: self.padding,
         };
         let mut listed = self.pointers.read(&mut self.reach, &reading).await.pop().unwrap_or_default();
         self.reach.routing.whole()?;

@@ -7,20 +7,19 @@ use model::records::admission::passes;
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::{CaseState, Day, Details, Person};
 use model::records::crossing::{Crossing, Way};
-use model::records::labels::Label;
 use model::records::record::{Dataset, RecordState, StoredRecord};
 use model::screening::stays::{Passage, Stay, Travels};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
 use super::StayReader;
-use super::pages::Pages;
+use super::pages::{Asker, Pages};
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::{Rights, SeenCase};
 use crate::services::crossings::VisibleCrossing;
-use crate::services::crossings::sight::{FILTER_TICK, has_dataset, sight_of};
-use crate::services::requests::{TICK, tick_after};
+use crate::services::crossings::padding::Padding;
+use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::shards::reach::Reach;
 
 /// The most I-94s that are read for one traveller, and likewise the most crossings.
@@ -45,12 +44,18 @@ pub(super) struct Gathered<'a> {
     has_failed: bool,
     /// When the first read began that might have touched hidden records. `finish` pads the time taken since then.
     begun: Option<Instant>,
+    padding: Padding,
 }
 
 impl<'a> Gathered<'a> {
     pub fn new(reader: &'a StayReader, admitted: &'a Admitted, reach: &'a Reach, traveller: Person) -> Self {
         let (i94s, passages, is_complete) = (Vec::new(), Vec::new(), !admitted.on_island);
-        Self { reader, admitted, reach, traveller, i94s, passages, is_complete, has_failed: false, begun: None }
+        let (begun, padding) = (None, Padding::default());
+        Self { reader, admitted, reach, traveller, i94s, passages, is_complete, has_failed: false, begun, padding }
+    }
+
+    fn asker(&self) -> Asker<'_> {
+        Asker { admitted: self.admitted, reach: self.reach, padding: &self.padding }
     }
 
     pub fn is_complete(&self) -> bool {
@@ -121,7 +126,7 @@ impl<'a> Gathered<'a> {
             return;
         }
         self.begun.get_or_insert_with(Instant::now);
-        let read = reach.of_all(Box::pin(reader.i94s_of(admitted, reach, &self.traveller))).await;
+        let read = reach.of_all(Box::pin(reader.i94s_of(self.asker(), &self.traveller))).await;
         if let Some((records, is_all)) = self.note_result(read) {
             self.is_complete &= is_all;
             self.add_i94s(&records);
@@ -137,7 +142,7 @@ impl<'a> Gathered<'a> {
         self.begun.get_or_insert_with(Instant::now);
         // Start a day early, because a port's local date can be a day ahead of UTC.
         let from = Day(since.0.saturating_sub(1)).start();
-        let read = reach.of_all(Box::pin(reader.crossings_of(admitted, reach, &self.traveller, visa, from))).await;
+        let read = reach.of_all(Box::pin(reader.crossings_of(self.asker(), &self.traveller, visa, from))).await;
         if let Some((crossings, is_all)) = self.note_result(read) {
             self.is_complete &= is_all;
             self.passages.clear();
@@ -168,7 +173,7 @@ impl<'a> Gathered<'a> {
         for index in overdue.into_iter().take(CONFIRMED_MAX) {
             self.begun.get_or_insert_with(Instant::now);
             let seen = self.i94s[index].0.clone();
-            let matched = reach.of_all(Box::pin(reader.with_departure(admitted, reach, seen))).await;
+            let matched = reach.of_all(Box::pin(reader.with_departure(self.asker(), seen))).await;
             if let Some(matched) = self.note_result(matched) {
                 self.i94s[index].0 = matched;
             }
@@ -179,14 +184,13 @@ impl<'a> Gathered<'a> {
     /// The travels until a time, and the records of their I-94s. It leaves out the crossings and I-94s of the admission
     /// that is being decided.
     pub async fn finish(self, until: UnixMillis, current: Current) -> Result<(Travels, Vec<StoredRecord>), ApiError> {
-        let Self { reader, admitted, traveller, i94s, mut passages, is_complete, begun, .. } = self;
+        let Self { reader, admitted, reach, traveller, i94s, mut passages, is_complete, begun, padding, .. } = self;
         // As in the first round, the time taken must not show hidden records.
         if let Some(begun) = begun
             && let Some(sight) = sight_of(admitted, reader.crossings.sees_enhanced_documents(admitted))
         {
-            let tick = if sight.labels.contains(&Label::LevelOne.to_string()) { TICK } else { FILTER_TICK };
             let _parked = admitted.park();
-            sleep_until(tick_after(begun, Instant::now(), tick)).await;
+            reader.work.hold_until(padding.end(begun, Some(&sight), &reach.routing)).await;
         }
         let zones = reader.case_reader.port_zones()?;
         passages.retain(|it| it.at <= until && !current.has(Some(it.id), Some(it.crossing.encounter)));
@@ -239,13 +243,8 @@ impl StayReader {
     }
 
     /// The I-94s that may be a person's, without any access check, and whether that is all of them.
-    async fn i94s_of(
-        &self,
-        admitted: &Admitted,
-        reach: &Reach,
-        person: &Person,
-    ) -> Result<(Vec<StoredRecord>, bool), ApiError> {
-        let mut pages = Pages::new(self, admitted, reach, Dataset::Niis, self.records.stay_tokens(person));
+    async fn i94s_of(&self, asker: Asker<'_>, person: &Person) -> Result<(Vec<StoredRecord>, bool), ApiError> {
+        let mut pages = Pages::new(self, asker, Dataset::Niis, self.records.stay_tokens(person));
         let mut found = Vec::new();
         while let Some(page) = pages.next_page().await? {
             found.extend(page);
@@ -261,8 +260,7 @@ impl StayReader {
     /// person's last entry or departure before that time, because a stay may span it.
     async fn crossings_of(
         &self,
-        admitted: &Admitted,
-        reach: &Reach,
+        asker: Asker<'_>,
         person: &Person,
         visa: Option<&str>,
         from: UnixMillis,
@@ -270,8 +268,8 @@ impl StayReader {
         let mut ways = person.ways();
         ways.extend(person.family_way());
         ways.extend(visa.map(Way::document).unwrap_or_default());
-        let mut pages = Pages::new(self, admitted, reach, CROSSINGS, self.crossing_tokens(&ways));
-        let mut found = Vec::new();
+        let mut pages = Pages::new(self, asker, CROSSINGS, self.crossing_tokens(&ways));
+        let (admitted, mut found) = (asker.admitted, Vec::new());
         while let Some(page) = pages.next_page().await? {
             for record in page {
                 // Their documents are only compared with the traveller's, and never shown.
@@ -292,10 +290,10 @@ impl StayReader {
     }
 
     /// An open I-94 with the departure that any crossing of its holder shows, even a hidden one.
-    async fn with_departure(&self, admitted: &Admitted, reach: &Reach, seen: SeenCase) -> Result<SeenCase, ApiError> {
+    async fn with_departure(&self, asker: Asker<'_>, seen: SeenCase) -> Result<SeenCase, ApiError> {
         let (Some(i94), [holder]) = (i94_of(&seen), &seen.case.people[..]) else { return Ok(seen) };
         let (from, tokens) = (i94.arrived.start().min(seen.header.created.at), self.crossing_tokens(&holder.ways()));
-        let mut pages = Pages::new(self, admitted, reach, CROSSINGS, tokens).with_hidden();
+        let mut pages = Pages::new(self, asker, CROSSINGS, tokens).with_hidden();
         let mut crossings = Vec::new();
         'pages: while let Some(page) = pages.next_page().await? {
             for record in page {

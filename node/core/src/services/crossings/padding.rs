@@ -1,0 +1,69 @@
+//! Holds the result of a lane's reads until a tick, so that their duration does not reveal hidden records
+//! (decision 86).
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use model::storage::pointers::Sight;
+use raft::routing::Routing;
+use tokio::time::Instant;
+
+use super::sight::hides_owners;
+use crate::services::requests::{TICK, tick_after};
+
+/// The tick for following pointers on this node. The pointers of hidden records are skipped, and lie next to each other.
+const POINTER_TICK: Duration = Duration::from_millis(10);
+/// The tick for groups that must open each record to tell whether its owner is hidden. It is long because a commuter
+/// has thousands of crossings.
+const FILTER_TICK: Duration = Duration::from_millis(200);
+
+/// Chooses the tick for some reads by how they were made. That depends on the caller, the request and the state of the
+/// groups, but not on the records.
+#[derive(Default)]
+pub(crate) struct Padding {
+    has_scanned: AtomicBool,
+}
+
+impl Padding {
+    /// Notes that a group is asked for its own crossings, manifest entries or I-94s, without pointers. Call it before
+    /// the query is sent, because a query that fails or is cancelled has taken time too.
+    pub fn note_scan(&self) {
+        self.has_scanned.store(true, Ordering::Relaxed);
+    }
+
+    /// When the result of the reads that started at `begun` may be used. `sight` is the filter that the groups got.
+    pub fn end(&self, begun: Instant, sight: Option<&Sight>, routing: &Routing) -> Instant {
+        let is_local = routing.shares().all(|share| !share.group().is_mirror());
+        tick_after(begun, Instant::now(), self.tick(sight, is_local))
+    }
+
+    fn tick(&self, sight: Option<&Sight>, is_local: bool) -> Duration {
+        match self.has_scanned.load(Ordering::Relaxed) {
+            true if sight.is_some_and(hides_owners) => FILTER_TICK,
+            false if is_local => POINTER_TICK,
+            // The tick must also cover round trips, or each group's first crossings with an enhanced document.
+            _ => TICK,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::records::labels::Label;
+
+    use super::*;
+
+    #[test]
+    fn only_local_reads_by_pointers_get_the_short_tick() {
+        let some_owners = Sight::default();
+        let all_owners = Sight { labels: vec![Label::LevelOne.to_string()], with_enhanced: false };
+        let padding = Padding::default();
+        let ticks = |is_local| [Some(&some_owners), Some(&all_owners), None].map(|it| padding.tick(it, is_local));
+        assert_eq!(ticks(true), [POINTER_TICK; 3]);
+        assert_eq!(ticks(false), [TICK; 3]);
+        padding.note_scan();
+        for is_local in [true, false] {
+            assert_eq!(ticks(is_local), [FILTER_TICK, TICK, TICK]);
+        }
+    }
+}

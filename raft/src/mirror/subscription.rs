@@ -23,11 +23,19 @@ use crate::remote::{Claim, Peer, decode};
 const STAMP_EVERY: Duration = Duration::from_secs(3);
 /// A stream is given up when a beat is this late, besides what the heartbeat and the distance explain.
 const LATE: Duration = Duration::from_secs(1);
+/// A longer round trip adds no more to [`LATE`].
+const DISTANCE_MAX: Duration = Duration::from_secs(1);
 /// A port gives up a source that has not been able to confirm the directory for this long.
 const UNCONFIRMED: Duration = Duration::from_secs(2);
 /// The maximum staleness of a source's copy of a records group that makes a pull unnecessary. Watch marks give a
 /// tighter bound for its lookouts.
 const RECORDS_AGE_MAX: Duration = Duration::from_secs(2);
+
+/// How late a beat may be on a link with this round trip. A lost packet holds up the stream until it is sent again,
+/// which takes up to two round trips.
+fn late_after(distance: Duration) -> Duration {
+    LATE + distance.min(DISTANCE_MAX) * 2
+}
 
 /// An entry of a beat, dated by this node's clock.
 pub(super) struct BeatUpdate {
@@ -120,7 +128,7 @@ impl Subscription {
             biased;
             sent = &mut self.connection.sending => sent.err().map(Err),
             reply = self.connection.replies.next() => reply,
-            () = sleep_until(self.heard_at + self.heartbeat * 2 + LATE) => {
+            () = sleep_until(self.heard_at + self.heartbeat * 2 + late_after(self.distance.unwrap_or_default())) => {
                 return Err(Status::deadline_exceeded("the source is silent"));
             }
         };
@@ -163,7 +171,7 @@ impl Subscription {
         self.lags = [lag, if self.distance.is_some() { self.lags[0] } else { lag }];
         let distance = *self.distance.insert(self.distance.map_or(lag, |least| least.min(lag)));
         // Fall back to pulls, which never request more than the link carries.
-        match lag > distance + LATE {
+        match lag > distance + late_after(distance) {
             true => Err(Status::resource_exhausted("the beats queue up on their way")),
             false => Ok(()),
         }
@@ -179,5 +187,16 @@ impl Subscription {
         };
         let overdue = confirmed.filter(|_| age <= age_max).map(|_| now + overdue_after);
         BeatUpdate { entry, confirmed, overdue, round_trip: self.lags[0].min(self.lags[1]) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_distant_stream_outlasts_a_lost_packet() {
+        let allowed = [0, 600, 30_000].map(|ms| late_after(Duration::from_millis(ms)).as_millis());
+        assert_eq!(allowed, [1_000, 2_200, 3_000]);
     }
 }

@@ -7,6 +7,7 @@ mod barrier;
 mod event_batch;
 mod lease;
 mod members;
+mod mirrored_write;
 mod missed;
 mod proposer;
 mod purge;
@@ -47,6 +48,7 @@ use proto::transport::BoxFuture;
 use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 
+use self::mirrored_write::may_change_mirrors;
 use crate::error::{GroupError, cause_of};
 use crate::machine::{Machine, State};
 use crate::mirror::{Marking, Upstream};
@@ -409,7 +411,7 @@ impl Group {
             if self.is_mirror() {
                 self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
             }
-            if self.is_mirror() && envelope.caller.is_some() && may_change_watch_set(&envelope.command) {
+            if self.is_mirror() && envelope.caller.is_some() && may_change_mirrors(&envelope.command) {
                 // The caller's next request is likely to come here. The write is committed even if this wait fails.
                 self.0.upstream.request_pull();
                 drop(self.applied(reply.index, MIRRORED_WITHIN.min(left.saturating_sub(sent.elapsed()) / 2)).await);

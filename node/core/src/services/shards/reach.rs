@@ -23,6 +23,9 @@ const DISTANCE_STEP: Duration = Duration::from_millis(2);
 /// higher. That saves looking up the latter.
 const AGE_STEP: Duration = Duration::from_secs(1);
 
+/// What a distant node keeps for the audit event, besides the round trip to its log.
+const AUDIT_TIME: Duration = Duration::from_millis(150);
+
 /// How long to wait for a sign that a group is up: `SILENT_WAIT` if it has fallen silent, and `UNHEARD_WAIT` if this
 /// node has never heard from it.
 const SILENT_WAIT: Duration = Duration::from_millis(250);
@@ -68,6 +71,13 @@ pub fn out_of_reach(group: GroupId) -> ApiError {
     GroupError::Unavailable { group, reason: "this node cannot reach it".into() }.into()
 }
 
+/// The part of a request's remaining time that its reads may take: a third, or more if two round trips need that and the
+/// audit event still fits.
+fn time_for_reads(left: Duration, round_trip: Duration) -> Duration {
+    let two_rounds = round_trip.saturating_mul(9) / 4;
+    (left / 3).max(two_rounds.min(left.saturating_sub(round_trip).saturating_sub(AUDIT_TIME)))
+}
+
 impl Shards {
     /// Refuses a new record before anything is proposed, if its group is down while another records group is up.
     pub async fn refuse_group_down(&self, admitted: &Admitted, record: RecordId) -> Result<(), ApiError> {
@@ -81,19 +91,22 @@ impl Shards {
         Box::pin(group.linearize(wait)).await.map(drop).map_err(|_| ApiError::GroupDown(group.id()))
     }
 
-    /// Determines which groups a request can read, and for how long: `wait` plus network latency, but at most a third
-    /// of the request's remaining time.
+    /// Determines which groups a request can read, and for how long: `wait` plus network latency, but no longer than
+    /// `time_for_reads` allows.
     pub fn reach(&self, admitted: &Admitted, wait: Duration) -> Result<Reach, ApiError> {
         let mut reach =
             Reach { routing: self.routing()?, missing: BTreeSet::new(), may_defer: false, fresh: None, until: None };
         let Some(layout) = self.groups.layout()? else { return Ok(reach) };
-        let (mut distance, mut oldest) = (Duration::ZERO, Duration::ZERO);
+        let (mut distance, mut oldest, mut farthest) = (Duration::ZERO, Duration::ZERO, Duration::ZERO);
         for (group, heard) in Group::staleness_of_each(reach.routing.shares().map(Share::group)) {
             let heard = heard.filter(|(age, _)| *age <= LOCAL_AGE_MAX);
             let Some((age, round_trip)) = heard.filter(|_| !(admitted.on_island && group.is_mirror())) else {
                 reach.missing.insert(group.id());
                 continue;
             };
+            if round_trip > farthest && group.is_mirror() {
+                farthest = round_trip;
+            }
             // Network latency accounts for at most two round trips.
             if age.min(round_trip.saturating_mul(2)) > distance + DISTANCE_STEP {
                 distance = distance.max(age.saturating_sub(group.silence().unwrap_or(age)));
@@ -105,7 +118,7 @@ impl Shards {
             reach.fresh = Some(Fresh { routing: reach.routing.clone(), age: oldest });
         }
         reach.may_defer = !layout.requires_issuer_record;
-        reach.until = Some(Instant::now() + (wait + distance).min(admitted.left()? / 3));
+        reach.until = Some(Instant::now() + (wait + distance).min(time_for_reads(admitted.left()?, farthest)));
         Ok(reach)
     }
 }
@@ -148,5 +161,20 @@ impl Reach {
             return Err(out_of_reach(share.id()));
         }
         self.within(share.query(&query)).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn distant_reads_get_two_rounds_if_the_audit_event_still_fits() {
+        let ms = Duration::from_millis;
+        for (left, round_trip, reads) in
+            [(1_800, 0, 600), (1_800, 200, 600), (1_800, 400, 900), (1_800, 600, 1_050), (600, 600, 200)]
+        {
+            assert_eq!(time_for_reads(ms(left), ms(round_trip)), ms(reads), "{left} ms left, {round_trip} ms away");
+        }
     }
 }

@@ -10,6 +10,7 @@ mod coverage;
 mod decision_copies;
 mod index_rows;
 mod inventory;
+mod nearest_core;
 mod probe;
 mod record_search;
 mod shard;

@@ -1,6 +1,7 @@
 //! Turns events into log entries (decision 39). An event that is alone is appended by its own request, without a timer
 //! or another task. Events that overlap go through a queue, and share the cost of replication.
 
+use std::collections::VecDeque;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
@@ -27,6 +28,9 @@ use crate::runtime::steps::{Step, Steps};
 const LINGER_MAX: Duration = Duration::from_millis(15);
 /// After this long an entry no longer blocks the next one: it may be stuck at a lost leader.
 const ENTRY_WAIT_MAX: Duration = Duration::from_millis(500);
+/// A port that is at least this far from the core has up to [`DISTANT_ENTRIES_MAX`] entries in flight.
+const DISTANT: Duration = Duration::from_millis(10);
+const DISTANT_ENTRIES_MAX: usize = 8;
 /// A longer pause between events counts as this long, so that the mean follows a burst quickly.
 const GAP_MAX: Duration = Duration::from_millis(100);
 
@@ -160,7 +164,15 @@ fn result_of_event(appended: &Appended, at: usize) -> Result<Kept, AuditError> {
     Ok(Kept { receipt: Receipt(*leaves.get(at).ok_or_else(too_few)?), by: ReleasedBy::Quorum, group: *group })
 }
 
-/// Waits for the previous entry, up to its time limit. Returns whether it was still in flight.
+/// Takes the entry in flight that the next one must wait for, if any. That is the previous one, except at a distant port,
+/// where the wait would add up to a round trip to every answer.
+fn blocking_entry(under_way: &mut VecDeque<JoinHandle<()>>, round_trip: Duration) -> Option<JoinHandle<()>> {
+    under_way.retain(|entry| !entry.is_finished());
+    let entries_max = if round_trip >= DISTANT { DISTANT_ENTRIES_MAX } else { 1 };
+    if under_way.len() >= entries_max { under_way.pop_front() } else { None }
+}
+
+/// Waits for an earlier entry, up to its time limit. Returns whether it was still in flight.
 async fn wait_for_entry(entry: Option<JoinHandle<()>>) -> bool {
     let Some(entry) = entry.filter(|entry| !entry.is_finished()) else { return false };
     // The result is ignored here, because the entry sends it to its own waiters.
@@ -200,8 +212,8 @@ async fn gather(
 }
 
 async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, queued: IntGauge) {
-    // One entry is in flight at a time; events that arrive meanwhile form the next batch.
-    let mut under_way: Option<JoinHandle<()>> = None;
+    // Events that arrive while an entry blocks the queue form the next batch.
+    let mut under_way = VecDeque::new();
     let mut overflow: Option<Waiting> = None;
     loop {
         let first = match overflow.take() {
@@ -211,12 +223,13 @@ async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, queued: I
                 None => return,
             },
         };
+        let blocking = blocking_entry(&mut under_way, home.groups.round_trip_to_core());
         // A single overlapping event does not mean that more will follow.
-        let busy = wait_for_entry(under_way.take()).await && !waiting.is_empty();
+        let busy = wait_for_entry(blocking).await && !waiting.is_empty();
         let delay = first.max_delay.max(Duration::from_millis(if busy { AUDIT_LINGER_MS } else { 0 }));
         let batch = gather(first, delay, &mut waiting, &mut overflow).await;
         queued.set(waiting.len() as i64);
-        under_way = Some(tokio::spawn(write(home.clone(), batch).boxed()));
+        under_way.push_back(tokio::spawn(write(home.clone(), batch).boxed()));
     }
 }
 
@@ -304,6 +317,16 @@ mod tests {
             tokio::task::yield_now().await;
         }
         assert!(!wait_for_entry(Some(done)).await);
+    }
+
+    #[tokio::test]
+    async fn only_a_distant_port_has_several_entries_in_flight() {
+        let is_blocked = |entries: usize, round_trip: Duration| {
+            let mut under_way = VecDeque::from_iter((0..entries).map(|_| tokio::spawn(std::future::pending::<()>())));
+            blocking_entry(&mut under_way, round_trip).is_some()
+        };
+        assert_eq!([0, 1].map(|entries| is_blocked(entries, Duration::ZERO)), [false, true]);
+        assert_eq!([1, 7, 8].map(|entries| is_blocked(entries, DISTANT)), [false, false, true]);
     }
 
     #[tokio::test]

@@ -139,6 +139,13 @@ fn assigned(examined: &[ScanFindings], mut now: Vec<ScanFindings>) -> Vec<ScanFi
     now
 }
 
+/// How long to wait for an examination's event. Reading it takes three round trips, which a distant port waits for only
+/// if they leave half of the time for the rest of the request.
+fn time_for_event(left: Duration, round_trip: Duration) -> Duration {
+    let (usual, needed) = ((LANE_WAIT / 2).min(left / 4), round_trip.saturating_mul(7) / 2);
+    if needed <= left / 2 { usual.max(needed) } else { usual }
+}
+
 impl ChipCheck {
     /// An id with a mark that only the cluster can read.
     pub(crate) fn marked(&self, mut id: RequestId, mark: Mark) -> RequestId {
@@ -196,7 +203,7 @@ impl ChipCheck {
         if remembered.is_some() {
             return remembered;
         }
-        let wait = (LANE_WAIT / 2).min(admitted.left().unwrap_or_default() / 4);
+        let wait = time_for_event(admitted.left().unwrap_or_default(), self.groups.round_trip_to_core());
         let read = Box::pin(self.examination_in_any_log(admitted, encounter, wait));
         tokio::time::timeout(wait, read).await.ok().flatten()
     }
@@ -270,6 +277,13 @@ mod tests {
 
     fn with(number: &str, flags: &[Flag]) -> ScanFindings {
         ScanFindings { number: Some(number.into()), flags: flags.to_vec(), ..ScanFindings::default() }
+    }
+
+    #[test]
+    fn a_distant_port_waits_for_an_event_if_three_round_trips_fit() {
+        let ms = Duration::from_millis;
+        let waits = [0, 100, 400, 600].map(|round_trip| time_for_event(ms(3_000), ms(round_trip)));
+        assert_eq!(waits, [500, 500, 1_400, 500].map(ms));
     }
 
     #[test]

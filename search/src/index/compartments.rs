@@ -1,6 +1,7 @@
 //! The two indexes of a replica: one for records visible to classes of users, and one for level 4, which only named
 //! users see. Words of level 4 records never enter a dictionary that other users are answered from. For a caller whom
 //! no level 4 record names, that index is searched only for the audit, after the answer is made.
+//! In memory, the first index also keeps level 1 apart from levels 2 and 3; see [`Parts`].
 //!
 //! Both indexes receive the same changes, and each covers its own log index; together they cover the lower one. Later
 //! changes are evaluated from the feed, as with a single index. A record is put into the index that its labels select
@@ -20,6 +21,7 @@ use model::records::lookout::Lookout;
 use crate::index::files::Payload;
 use crate::index::labelled::Sought;
 use crate::index::merging::{RATIO, RATIO_AT_REST};
+use crate::index::parts::Parts;
 use crate::index::replica::{Index, IndexChange, IndexError, Place, Rows, View};
 use crate::index::row::Row;
 use crate::index::vocabulary::Vocabulary;
@@ -48,7 +50,8 @@ pub struct Views {
 /// The dictionaries that the indexes of a node share, so that a query expands its words once.
 #[derive(Default)]
 pub struct Vocabularies {
-    open: Arc<Vocabulary>,
+    level_one: Arc<Vocabulary>,
+    classes: Arc<Vocabulary>,
     named: Arc<Vocabulary>,
 }
 
@@ -109,8 +112,8 @@ impl Compartments {
 
     /// Like [`Self::open`], with dictionaries shared with other replicas.
     pub fn open_with(place: Place, tables: Arc<Tables>, shared: &Vocabularies) -> Result<Self, IndexError> {
-        let named = Index::open_with(place.named(), tables.clone(), shared.named.clone())?;
-        let open = Index::open_with(place, tables, shared.open.clone())?;
+        let named = Index::open_with(place.named(), Parts::new(&tables, Arc::default(), shared.named.clone()))?;
+        let open = Index::open_with(place, Parts::new(&tables, shared.level_one.clone(), shared.classes.clone()))?;
         let Payload { covered, beside } = open.last_commit();
         if beside > 0 && beside == named.last_commit().covered {
             named.unchanged_to(covered);
@@ -255,7 +258,7 @@ impl Views {
     /// The stamp of each row that a record has in either index.
     #[doc(hidden)]
     pub fn stamps(&self, id: RecordId) -> impl Iterator<Item = u64> {
-        let segments = self.open.segments.iter().chain(self.named.segments.iter());
+        let segments = self.open.parts.segments().chain(self.named.parts.segments());
         segments.filter_map(move |live| Some(live.segment.stamp(live.find(id)?)))
     }
 

@@ -7,14 +7,17 @@ use std::sync::LazyLock;
 
 use model::access::grants::{Grants, visible};
 use model::access::labels::Labels;
-use model::base::ids::RecordId;
+use model::access::principal::{ClassId, Principal};
+use model::base::ids::{AgencyId, RecordId, UserId};
 use model::records::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
+use model::records::record::Dataset;
 use model::screening::screen::{Query, Score};
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::{TestCaseError, TestRunner};
 
 use super::*;
+use crate::lookup::leads::{Lead, Leads};
 use crate::query::prepared::PreparedRecord;
 use crate::score::candidate;
 use crate::testing;
@@ -113,6 +116,10 @@ fn expected<'a>(
     expected
 }
 
+fn candidates(leads: &[Lead]) -> Vec<Candidate> {
+    in_order(leads.iter().copied().map(Candidate::from).collect())
+}
+
 fn two_worlds(steps: Vec<Step>, inputs: Vec<(TestQuery, Grants)>) -> Result<(), TestCaseError> {
     let both = memory();
     let (mut world, mut staged) = (BTreeMap::new(), Vec::new());
@@ -138,12 +145,25 @@ fn two_worlds(steps: Vec<Step>, inputs: Vec<(TestQuery, Grants)>) -> Result<(), 
         prop_assert_eq!(all, Met { shown: expected(world.iter(), &query), hidden: Vec::new() });
         let (shown, hidden): (Vec<_>, Vec<_>) = world.iter().partition(|(_, (_, labels))| visible(&grants, labels));
         let met = views.met(&query, Sought::Of(&grants), &|| true).expect("answers");
-        prop_assert_eq!(met.shown, expected(shown.into_iter(), &query));
+        prop_assert_eq!(&met.shown, &expected(shown.into_iter(), &query));
         // Every other candidate is reported as hidden, and no hidden record is shown.
         let of_level_4 = views.hidden_of_level_4(&query, Sought::Of(&grants), &|| true).expect("answers");
         let level_4 = |candidate: &Candidate| is_named(&world[&candidate.id].1.visibility);
         prop_assert!(of_level_4.iter().all(level_4) && !met.hidden.iter().any(level_4));
-        prop_assert_eq!(in_order([met.hidden, of_level_4].concat()), expected(hidden.into_iter(), &query));
+        let hidden = expected(hidden.into_iter(), &query);
+        prop_assert_eq!(&in_order([met.hidden, of_level_4].concat()), &hidden);
+        // The leads are the same, also if level 1 is searched first and alone.
+        let (groups, sought) = (std::slice::from_ref(&views), Sought::Of(&grants));
+        let mut searches = vec![Leads::find(groups, &query, sought, &|| true)];
+        if Leads::is_level_one_enough(groups, sought) {
+            searches.push(Leads::find_level_one(groups, &query, sought, &|| true));
+        }
+        for leads in searches {
+            let mut leads = leads.expect("answers");
+            leads.add_hidden(groups, &query, sought, &|| true).expect("answers");
+            prop_assert_eq!(&candidates(&leads.shown), &met.shown);
+            prop_assert_eq!(&candidates(&leads.hidden), &hidden);
+        }
     }
     Ok(())
 }
@@ -162,7 +182,7 @@ fn t04_what_is_hidden_changes_neither_order_nor_bounds_nor_what_is_found() {
 }
 
 fn named(user: &str) -> Labels {
-    let users = [model::base::ids::UserId::new(user).expect("a code")].into();
+    let users = [UserId::new(user).expect("a code")].into();
     Labels { visibility: Visibility::Users(users), ..testing::level_one() }
 }
 
@@ -185,6 +205,73 @@ fn words_of_level_4_have_their_own_index_and_a_relabelled_record_moves() {
     assert_eq!(found.iter().map(|candidate| candidate.id).collect::<Vec<_>>(), [id(1)]);
     both.write(&[IndexChange::Delete(id(1)), IndexChange::Delete(id(2))], 7).expect("writes");
     assert_eq!((held(&both), both.covered()), ((0, 0), 7));
+}
+
+fn of_class(class: &str) -> Labels {
+    Labels { visibility: Visibility::Classes([ClassId(class.to_string())].into()), ..testing::level_one() }
+}
+
+/// The user `green`, who may see level 1 lookouts.
+fn green() -> Principal {
+    let nobody = Principal::of_nothing(UserId::new("green").expect("a code"), AgencyId::new("CBP").expect("a code"));
+    Principal { datasets: [Dataset::Tecs].into(), level_one: true, ..nobody }
+}
+
+#[test]
+fn t03_restricted_records_leave_the_dictionary_and_segments_of_level_1_as_they_were() {
+    let both = memory();
+    let level_one = || {
+        let part = both.open.view().parts.level_one.clone();
+        (part.vocabulary.snapshot(), Vec::from_iter(part.segments.iter().map(|live| Arc::as_ptr(&live.segment))))
+    };
+    both.write(&[put(1, "Aurelio Zawahiri", testing::level_one())], 1).expect("writes");
+    let before = level_one();
+    for n in 2..20 {
+        let labels = if n % 2 == 0 { of_class("CBP/gangs") } else { named("smith") };
+        both.write(&[put(n, "Bertille Okonjo Zawahiri", labels)], n.into()).expect("writes");
+    }
+    let after = level_one();
+    assert!(Arc::ptr_eq(&before.0, &after.0));
+    assert_eq!(before.1, after.1);
+    assert_eq!(both.views().counts(), [("open", 10), ("level-4", 9)]);
+}
+
+#[test]
+fn a_relabelled_record_moves_between_the_parts_and_is_there_after_a_restart() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let open = || Compartments::open(Place::Directory(directory.path().join("records-0")), tables()).expect("opens");
+    let held = |both: &Compartments| {
+        let Views { open, named } = both.views();
+        [&open.parts.level_one, &open.parts.restricted, &named.parts.restricted]
+            .map(|part| part.segments.iter().filter(|live| live.find(id(1)).is_some()).count())
+    };
+    let levels = [(testing::level_one(), [1, 0, 0]), (of_class("CBP/gangs"), [0, 1, 0]), (named("smith"), [0, 0, 1])];
+    for (covered, level) in (1..).zip([0, 1, 2, 1, 0, 2, 0]) {
+        let (both, (labels, expected)) = (open(), levels[level].clone());
+        both.write(&[put(1, "Aurelio Zawahiri", labels)], covered).expect("writes");
+        assert_eq!(held(&both), expected, "step {covered}");
+        drop(both);
+        assert_eq!(held(&open()), expected, "after step {covered}");
+    }
+}
+
+#[test]
+fn level_1_is_enough_only_for_a_caller_who_sees_all_of_it_and_nothing_else() {
+    let both = memory();
+    // So many label sets that a segment does not decide them up front, and one that names the caller in vain.
+    let mut changes = Vec::from_iter((0..40).map(|n| put(n, "Okonjo", named(&format!("user-{n}")))));
+    changes.push(put(40, "Okonjo", Labels { dataset: Dataset::Apis, ..named("green") }));
+    changes.push(put(41, "Okonjo", of_class("CBP/gangs")));
+    both.write(&changes, 1).expect("writes");
+    let is_enough = |caller: Principal| Leads::is_level_one_enough(&[both.views()], Sought::Of(&Grants::of(&caller)));
+    let member_of = |class: &str| Principal { classes: [ClassId(class.to_string())].into(), ..green() };
+    assert!(is_enough(green()) && is_enough(member_of("IRS/tax")));
+    assert!(!is_enough(member_of("CBP/gangs")));
+    assert!(!is_enough(member_of("CBP/list:interface:wls")));
+    assert!(!is_enough(Principal { user: UserId::new("user-39").expect("a code"), ..green() }));
+    assert!(!is_enough(Principal { level_one: false, ..green() }));
+    assert!(!is_enough(Principal { datasets: [Dataset::Apis].into(), ..green() }));
+    assert!(!Leads::is_level_one_enough(&[both.views()], Sought::All));
 }
 
 /// After a crash between the two commits the older one decides the coverage, and a record in both indexes is found

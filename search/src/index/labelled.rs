@@ -49,6 +49,12 @@ pub fn written(labels: &Labels) -> String {
     text
 }
 
+/// Whether labels, as [`written`], are those of a level 1 lookout.
+pub fn is_level_one(text: &str) -> bool {
+    let mut words = text.split(' ');
+    words.next() == Some(Dataset::Tecs.code()) && words.nth(1) == Some("1")
+}
+
 /// The inverse of [`written`].
 pub fn read(text: &str) -> Option<Labels> {
     let mut words = text.split(' ');
@@ -77,6 +83,13 @@ impl<'a> Caller<'a> {
             Sought::All => None,
             Sought::Of(grants) => Some(Self { grants, datasets: grants.datasets(), labels: grants.labels() }),
         }
+    }
+
+    /// Whether the caller sees every record that [`is_level_one`], and not through the grant of a list.
+    pub fn sees_all_of_level_one(&self) -> bool {
+        self.datasets.contains(&Label::Dataset(Dataset::Tecs))
+            && self.labels.contains(&Label::LevelOne)
+            && !self.grants.has_lists()
     }
 }
 
@@ -150,6 +163,15 @@ impl Shown<'_> {
         !matches!(self.0, Part::Nothing)
     }
 
+    /// Like [`Self::any`], but exact however many label sets there are, so that hidden ones do not change the result.
+    pub fn has_any(&self) -> bool {
+        match &self.0 {
+            Part::All => true,
+            Part::Nothing => false,
+            Part::Some(decided) => (0..decided.decided.len()).any(|number| decided.set(number)),
+        }
+    }
+
     /// Whether a record is visible.
     pub fn has(&self, record: DocId) -> bool {
         match &self.0 {
@@ -192,6 +214,8 @@ mod tests {
         ] {
             let labels = Labels { dataset: Dataset::Tecs, owner: owner.clone(), visibility };
             assert_eq!(read(&written(&labels)), Some(labels.clone()), "{}", written(&labels));
+            assert_eq!(is_level_one(&written(&labels)), labels.visibility == Visibility::LevelOne);
+            assert!(!is_level_one(&written(&Labels { dataset: Dataset::Apis, ..labels })));
         }
         for text in
             ["", "tecs", "tecs CBP", "tecs CBP 1 x", "tecs CBP 2", "tecs CBP U smith ", "other CBP 1", "tecs  1"]

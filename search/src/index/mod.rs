@@ -11,6 +11,7 @@ pub(crate) mod keys;
 pub(crate) mod labelled;
 pub(crate) mod lists;
 pub(crate) mod merging;
+pub(crate) mod parts;
 pub(crate) mod replica;
 pub(crate) mod row;
 pub(crate) mod segment;

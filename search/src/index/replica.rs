@@ -12,14 +12,12 @@ use model::access::labels::Labels;
 use model::base::ids::RecordId;
 use tantivy::TantivyError;
 
-use crate::compare::sums::Sum;
-use crate::index::birth_hint::Hint;
 use crate::index::files::{Files, Payload, Pending};
 use crate::index::labelled::Sought;
 use crate::index::merging;
-use crate::index::row::{Body, Row};
-use crate::index::segment::{Entry, Live, Segment};
-use crate::index::vocabulary::Vocabulary;
+use crate::index::parts::{Part, Parts};
+use crate::index::row::Row;
+use crate::index::segment::{Live, Segment};
 use crate::lookup::leads::{Lead, Leads};
 use crate::query::prepared::{PreparedQuery, PreparedRecord};
 use crate::score::candidate::{Candidate, Met, in_order};
@@ -69,9 +67,7 @@ pub enum IndexChange {
 /// A snapshot of an index, with the applied index that it covers.
 #[derive(Clone)]
 pub struct View {
-    pub(crate) tables: Arc<Tables>,
-    pub(crate) vocabulary: Arc<Vocabulary>,
-    pub(crate) segments: Arc<[Live]>,
+    pub(crate) parts: Arc<Parts>,
     covered: u64,
 }
 
@@ -92,26 +88,21 @@ impl Index {
     /// Opens or creates an index. If it is unreadable or has another layout or table version, it is emptied and covers
     /// 0.
     pub fn open(place: Place, tables: Arc<Tables>) -> Result<Self, IndexError> {
-        Self::open_with(place, tables, Arc::default())
+        Self::open_with(place, Parts::new(&tables, Arc::default(), Arc::default()))
     }
 
-    pub(crate) fn open_with(
-        place: Place,
-        tables: Arc<Tables>,
-        vocabulary: Arc<Vocabulary>,
-    ) -> Result<Self, IndexError> {
-        let empty = View { tables, vocabulary, segments: Arc::default(), covered: 0 };
-        let new = |files, view, payload| {
+    /// Like [`Self::open`], with the dictionaries of `empty`.
+    pub(crate) fn open_with(place: Place, empty: Parts) -> Result<Self, IndexError> {
+        let new = |files, parts: Parts, payload: Payload| {
             let (pending, merging) = Default::default();
-            Self { files, pending, merging, view: RwLock::new(view), committed: Mutex::new(payload) }
+            let view = RwLock::new(View { parts: Arc::new(parts), covered: payload.covered });
+            Self { files, pending, merging, view, committed: Mutex::new(payload) }
         };
         let Place::Directory(path) = place else { return Ok(new(None, empty, Payload::default())) };
         Files::open(&path, |files| {
-            let mut segments = Vec::new();
-            let payload = files.load(|rows| {
-                empty.segment_of(rows.iter().map(|(id, row)| (*id, row)).collect()).map(|it| segments.extend(it))
-            })?;
-            Ok(new(Some(files), View { segments: segments.into(), covered: payload.covered, ..empty.clone() }, payload))
+            let mut parts = empty.clone();
+            let payload = files.load(|rows| parts.add(rows.iter().map(|(id, row)| (*id, row)).collect()))?;
+            Ok(new(Some(files), parts, payload))
         })
     }
 
@@ -170,18 +161,16 @@ impl Index {
     }
 
     fn apply(&self, pending: &mut Pending, rows: Rows, covered: u64) -> Result<(), IndexError> {
-        let view = self.view();
-        let added = view.segment_of(rows.iter().filter_map(|(id, row)| Some((*id, row.as_ref()?))).collect())?;
-        let mut segments = view.segments.to_vec();
-        for (id, row) in rows {
-            let replaces = segments.iter_mut().any(|live| live.delete(id));
+        let mut parts = self.parts();
+        let replaced: Vec<bool> = rows.keys().map(|id| parts.delete(*id)).collect();
+        parts.add(rows.iter().filter_map(|(id, row)| Some((*id, row.as_ref()?))).collect())?;
+        for ((id, row), replaces) in rows.into_iter().zip(replaced) {
             if replaces || row.is_some() {
                 let entry = pending.rows.entry(id).or_default();
                 (entry.replaces, entry.row) = (entry.replaces || replaces, row);
             }
         }
-        segments.extend(added);
-        self.publish(segments, Some(covered));
+        self.publish(parts, Some(covered));
         Ok(())
     }
 
@@ -198,11 +187,16 @@ impl Index {
         Ok(())
     }
 
-    fn publish(&self, segments: Vec<Live>, covered: Option<u64>) {
+    /// A copy of the current parts, to change and publish while `pending` is locked.
+    fn parts(&self) -> Parts {
+        Parts::clone(&self.view().parts)
+    }
+
+    fn publish(&self, parts: Parts, covered: Option<u64>) {
         // Declared first, so that old segments are freed after the lock is released.
-        let mut segments = Arc::from(segments);
+        let mut parts = Arc::new(parts);
         let mut view = self.view.write().unwrap_or_else(PoisonError::into_inner);
-        std::mem::swap(&mut view.segments, &mut segments);
+        std::mem::swap(&mut view.parts, &mut parts);
         view.covered = covered.unwrap_or(view.covered);
     }
 
@@ -216,41 +210,44 @@ impl Index {
     /// meanwhile.
     pub(crate) fn merge_due(&self, ratio: u64) -> Result<bool, IndexError> {
         let _merging = lock(&self.merging);
-        let View { segments, vocabulary, .. } = self.view();
-        let sizes: Vec<_> = segments.iter().map(|live| (live.segment.count(), live.deleted_count)).collect();
-        let due: Vec<_> =
-            merging::to_merge(&sizes, ratio).into_iter().flatten().map(|at| segments[at].clone()).collect();
-        drop(segments);
-        let in_memory = self.merge_segments(due)? | vocabulary.merge_due(ratio);
+        let due = self.view().parts.both().map(|part| (part.to_merge(ratio), part.vocabulary.clone()));
+        let mut in_memory = false;
+        for (segments, vocabulary) in due {
+            in_memory |= self.merge_segments(segments)? | vocabulary.merge_due(ratio);
+        }
         Ok(self.files.as_ref().map_or(Ok(false), Files::merge_due)? || in_memory)
     }
 
-    /// Replaces earlier snapshots of segments by one merged segment.
+    /// Replaces earlier snapshots of segments, all of one part, by one merged segment.
     fn merge_segments(&self, old: Vec<Live>) -> Result<bool, IndexError> {
         if old.is_empty() {
             return Ok(false);
         }
         let mut merged = Live::new(Segment::new(old.iter().flat_map(Live::entries).collect())?);
         let _pending = lock(&self.pending);
-        let mut segments = self.view().segments.to_vec();
+        let mut parts = self.parts();
+        // If a segment is gone, the index was cleared meanwhile.
+        let Some(part) = parts.both_mut().into_iter().find(|part| part.position(&old[0]).is_some()) else {
+            return Ok(true);
+        };
         for earlier in &old {
-            // If the segment is gone, the index was cleared meanwhile.
-            let Some(at) = segments.iter().position(|now| Arc::ptr_eq(&now.segment, &earlier.segment)) else {
-                return Ok(true);
-            };
-            for id in segments.remove(at).deleted_since(earlier) {
+            let Some(at) = part.position(earlier) else { return Ok(true) };
+            for id in part.segments.remove(at).deleted_since(earlier) {
                 merged.delete(id);
             }
         }
-        segments.extend((merged.segment.count() > 0).then_some(merged));
-        self.publish(segments, None);
+        part.segments.extend((merged.segment.count() > 0).then_some(merged));
+        self.publish(parts, None);
         Ok(true)
     }
 
     /// Removes the rows of committed deletions from memory, and from the files once for each purge number.
     pub(crate) fn expunge(&self, purge: u64) -> Result<(), IndexError> {
         let _merging = lock(&self.merging);
-        self.merge_segments(self.view().segments.iter().filter(|live| live.deleted_count > 0).cloned().collect())?;
+        let stale = self.view().parts.both().map(Part::with_deletions);
+        for segments in stale {
+            self.merge_segments(segments)?;
+        }
         self.files.as_ref().map_or(Ok(()), |files| files.expunge(purge))
     }
 
@@ -263,7 +260,7 @@ impl Index {
     /// delete an indexed one.
     pub(crate) fn is_touched_by(&self, rows: &Rows) -> bool {
         let view = self.view();
-        let is_held = |id| view.segments.iter().any(|live| live.find(id).is_some());
+        let is_held = |id| view.parts.segments().any(|live| live.find(id).is_some());
         !lock(&self.pending).rows.is_empty() || rows.iter().any(|(id, row)| row.is_some() || is_held(*id))
     }
 
@@ -277,7 +274,9 @@ impl Index {
     /// Removes every record; nothing is covered then.
     pub fn clear(&self) -> Result<(), IndexError> {
         let mut pending = lock(&self.pending);
-        self.publish(Vec::new(), Some(0));
+        let mut parts = self.parts();
+        parts.both_mut().into_iter().for_each(|part| part.segments.clear());
+        self.publish(parts, Some(0));
         *pending = Pending { clears: true, ..Pending::default() };
         self.commit(&mut pending, Payload::default())
     }
@@ -291,12 +290,12 @@ impl View {
 
     /// How many records it holds.
     pub fn records(&self) -> u64 {
-        self.segments.iter().map(|live| u64::from(live.segment.count() - live.deleted_count)).sum()
+        self.parts.segments().map(|live| u64::from(live.segment.count() - live.deleted_count)).sum()
     }
 
     /// The number of segments.
     pub fn segments(&self) -> usize {
-        self.segments.len()
+        self.parts.segments().count()
     }
 
     /// The records to score that `sought` allows, by descending bound, then by id. `still_wanted` is polled regularly;
@@ -328,27 +327,9 @@ impl View {
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Met, IndexError> {
         let mut leads = Leads::default();
-        leads.add([self].into_iter(), query, sought, with_hidden, still_wanted)?;
+        leads.add(self.parts.both().into_iter(), query, sought, with_hidden, still_wanted)?;
         let candidates = |leads: Vec<Lead>| leads.into_iter().map(Candidate::from).collect();
         Ok(Met { shown: in_order(candidates(leads.shown)), hidden: candidates(leads.hidden) })
-    }
-
-    /// A segment of rows, if there are any. Their words and sums are added to the dictionary.
-    fn segment_of(&self, rows: Vec<(RecordId, &Row)>) -> Result<Option<Live>, IndexError> {
-        if rows.is_empty() {
-            return Ok(None);
-        }
-        let ids = self.vocabulary.ids(rows.iter().flat_map(|(_, row)| row.words()), &self.tables);
-        let (mut rest, mut sums) = (&ids[..], Vec::<Sum>::with_capacity(2 * rows.len()));
-        let mut entries = Vec::with_capacity(rows.len());
-        for (id, row) in rows {
-            let (words, body) = (rest.split_off(..row.word_count()).unwrap_or_default(), Body::read(&row.body));
-            sums.extend(body.sums());
-            let (born, stamp) = (Hint::of(body.born()), row.stamp);
-            entries.push(Entry { id, labels: &row.labels, words, body: &row.body, born, stamp });
-        }
-        self.vocabulary.add_sums(&sums);
-        Ok(Some(Live::new(Segment::new(entries)?)))
     }
 }
 

@@ -586,13 +586,13 @@ fn changes_during_a_merge_are_kept() {
     for n in 1..=3 {
         index.take_rows(rows(&[put(n, "Zawahiri", &tables)]), n.into()).expect("takes");
     }
-    let merging = index.view().segments.to_vec();
+    let merging = index.view().parts.level_one.segments.clone();
     index.take_rows(rows(&[IndexChange::Delete(id(1)), put(2, "Okonjo", &tables)]), 4).expect("takes");
     index.merge_segments(merging).expect("merges");
     assert_eq!((found("Zawahiri"), found("Okonjo")), (vec![id(3)], vec![id(2)]));
     assert_eq!((index.view().segments(), index.view().records(), index.covered()), (2, 2, 4));
 
-    let merging = index.view().segments.to_vec();
+    let merging = index.view().parts.level_one.segments.clone();
     index.clear().expect("clears");
     index.merge_segments(merging).expect("merges");
     assert_eq!(index.view().records(), 0);

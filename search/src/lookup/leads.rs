@@ -13,8 +13,9 @@ use tantivy::DocId;
 
 use crate::index::compartments::Views;
 use crate::index::dictionary::{Dictionary, WordId};
-use crate::index::labelled::Sought;
-use crate::index::replica::{IndexError, View};
+use crate::index::labelled::{Caller, Sought};
+use crate::index::parts::Part;
+use crate::index::replica::IndexError;
 use crate::index::segment::Live;
 use crate::lookup::near::Matches;
 use crate::lookup::row_match::RowMatch;
@@ -65,9 +66,11 @@ struct Source<'a> {
 #[derive(Default)]
 pub struct Leads<'a> {
     pub shown: Vec<Lead>,
-    /// Leads that the caller may not see, kept only for the audit. Records of access level 4 are left out.
+    /// Leads that the caller may not see, kept only for the audit. Those of access level 4 need [`Self::add_hidden`].
     pub hidden: Vec<Lead>,
     sources: Vec<Source<'a>>,
+    /// Whether levels 2 and 3 have yet to be searched.
+    lacks_classes: bool,
 }
 
 /// A word of an indexed name.
@@ -86,7 +89,7 @@ impl Borrow<Token> for Listed<'_> {
 }
 
 impl<'a> Leads<'a> {
-    /// Searches all groups. `still_wanted` is as for [`View::candidates`].
+    /// Searches all groups. `still_wanted` is as for [`crate::View::candidates`].
     pub fn find(
         groups: &'a [Views],
         query: &PreparedQuery,
@@ -94,24 +97,68 @@ impl<'a> Leads<'a> {
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Self, IndexError> {
         let mut leads = Self::default();
-        leads.add(groups.iter().map(|views| &views.open), query, sought, true, still_wanted)?;
-        leads.add(groups.iter().map(|views| &views.named), query, sought, false, still_wanted)?;
+        leads.add(groups.iter().map(level_one), query, sought, true, still_wanted)?;
+        leads.add(groups.iter().map(classes), query, sought, true, still_wanted)?;
+        leads.add(groups.iter().map(level_four), query, sought, false, still_wanted)?;
         Ok(leads)
     }
 
-    /// Searches one index of each group.
+    /// Whether the caller sees every level 1 lookout and no other record of these groups. The result does not depend on
+    /// records that were always hidden from the caller, but the time taken does.
+    #[doc(hidden)]
+    pub fn is_level_one_enough(groups: &[Views], sought: Sought<'_>) -> bool {
+        let Some(caller) = Caller::of(sought).filter(Caller::sees_all_of_level_one) else { return false };
+        let restricted = groups.iter().flat_map(|views| [classes(views), level_four(views)]);
+        !restricted.flat_map(|part| &part.segments).any(|live| live.segment.labelled.shown(Some(&caller)).has_any())
+    }
+
+    /// Like [`Self::find`], without touching a restricted record. It misses visible leads unless
+    /// [`Self::is_level_one_enough`] holds for the same views.
+    #[doc(hidden)]
+    pub fn find_level_one(
+        groups: &'a [Views],
+        query: &PreparedQuery,
+        sought: Sought<'_>,
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<Self, IndexError> {
+        let mut leads = Self { lacks_classes: true, ..Self::default() };
+        leads.add(groups.iter().map(level_one), query, sought, true, still_wanted)?;
+        Ok(leads)
+    }
+
+    /// Adds the hidden leads that the search left out. Only for the audit, after the answer is made. After an error,
+    /// the leads that remain can still be scored.
+    #[doc(hidden)]
+    pub fn add_hidden(
+        &mut self,
+        groups: &'a [Views],
+        query: &PreparedQuery,
+        sought: Sought<'_>,
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<(), IndexError> {
+        let (shown, lacks_classes) = (self.shown.len(), std::mem::take(&mut self.lacks_classes));
+        let added = self
+            .add(groups.iter().filter(|_| lacks_classes).map(classes), query, sought, true, still_wanted)
+            .and_then(|()| self.add(groups.iter().map(level_four), query, sought, true, still_wanted));
+        let sources = self.sources.len() as u32;
+        self.shown.truncate(shown);
+        self.hidden.retain(|lead| lead.source < sources);
+        added
+    }
+
+    /// Searches some parts. A lead's group is the position of its part among them.
     pub(crate) fn add(
         &mut self,
-        views: impl Iterator<Item = &'a View>,
+        parts: impl Iterator<Item = &'a Part>,
         query: &PreparedQuery,
         sought: Sought<'_>,
         with_hidden: bool,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<(), IndexError> {
-        let views: Vec<_> = views.enumerate().filter(|(_, view)| !view.segments.is_empty()).collect();
-        for sharing in views.chunk_by(|one, next| Arc::ptr_eq(&one.1.vocabulary, &next.1.vocabulary)) {
+        let parts: Vec<_> = parts.enumerate().filter(|(_, part)| !part.segments.is_empty()).collect();
+        for sharing in parts.chunk_by(|one, next| Arc::ptr_eq(&one.1.vocabulary, &next.1.vocabulary)) {
             let (dictionary, tables) = (sharing[0].1.vocabulary.snapshot(), &sharing[0].1.tables);
-            let all = sharing.iter().flat_map(|(group, view)| view.segments.iter().map(|live| (*group, live)));
+            let all = sharing.iter().flat_map(|(group, part)| part.segments.iter().map(|live| (*group, live)));
             let (groups, segments): (Vec<usize>, Vec<&Live>) = all.unzip();
             let source = self.sources.len() as u32;
             let mut add = |at: usize, Admitted { record, most, by_number }, is_shown| {
@@ -208,4 +255,17 @@ impl<'a> Leads<'a> {
             if carries == shared.carries { Arc::clone(shared) } else { Arc::new(shared.carrying(carries)) }
         })
     }
+}
+
+fn level_one(views: &Views) -> &Part {
+    &views.open.parts.level_one
+}
+
+/// The records of levels 2 and 3.
+fn classes(views: &Views) -> &Part {
+    &views.open.parts.restricted
+}
+
+fn level_four(views: &Views) -> &Part {
+    &views.named.parts.restricted
 }

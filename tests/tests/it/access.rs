@@ -67,13 +67,13 @@ fn r15_r18_one_query_gives_two_users_different_answers_and_the_lane_gets_the_act
 }
 
 /// Answers are held until the next tick, a multiple of 25 ms after the request. Otherwise the response time would
-/// reveal the work spent on hidden records.
+/// reveal the work spent on hidden records. A query without a name has no window to take the tick's place.
 #[test]
 fn t03_a_subject_query_is_answered_at_a_tick() {
     let playground = Playground::start();
     let desk = at_node(&playground, "officer", 2, "secondary");
-    for name in ["Ambrose Fennimore", "Nobody Inparticular", "Ambrose Fennimore"] {
-        desk.json(&["screen", "--name", name]);
+    for number in ["C01X00T47", "Z7", "C01X00T47"] {
+        desk.json(&["screen", "--document", number]);
     }
     let (_, text) = playground.http(2, "/metrics");
     let sample = |name: &str, labels: &str| metric(&text, name, &[labels]).unwrap_or_else(|| panic!("{name}: {text}"));
@@ -85,19 +85,40 @@ fn t03_a_subject_query_is_answered_at_a_tick() {
     );
 }
 
+/// Such a caller's hits are searched among hidden records, whatever the name.
+#[test]
+fn t03_a_caller_who_sees_a_restricted_lookout_is_answered_at_a_tick() {
+    let playground = Playground::start();
+    let desk = at_node(&playground, "officer", 2, "secondary");
+    let id = created(&playground.cli_as("supervisor"), &["--name", "Ambrose Fennimore", "--level", "3"]);
+    let sample = |name: &str, labels: &[&str]| metric(&playground.http(2, "/metrics").1, name, labels);
+    let within_a_tick = || sample("portcullis_call_seconds_bucket", &["call=\"screen\",le=\"0.025\""]).unwrap();
+    desk.json(&["screen", "--name", "Ambrose Fennimore", "--freshness", "linearizable"]);
+    wait_for("the lookout is indexed", SOON, || sample("portcullis_index_lag_entries", &[]).filter(|lag| *lag == 0.0));
+    let before = within_a_tick();
+    for _ in 0..3 {
+        assert_eq!(desk.json(&["screen", "--name", "Ambrose Fennimore"])["hits"][0]["id"], id.as_str());
+        desk.json(&["screen", "--name", "Nobody Inparticular"]);
+    }
+    assert_eq!(within_a_tick(), before);
+}
+
 /// If a deadline shorter than the 25 ms tick released the answer early, it would reveal when the work was done.
 #[tokio::test(flavor = "multi_thread")]
 async fn t03_no_subject_query_is_answered_before_the_first_tick_however_short_its_deadline() {
     let playground = Playground::start();
     let (endpoint, files) = (vec![playground.node(2).grpc], playground.context().files());
     let desk = |deadline| client_as("officer", "secondary", endpoint.clone(), files.clone(), deadline);
-    desk(SOON).screen(query_named("Ambrose Fennimore", "local")).await.unwrap();
+    // Without a name, the query has no window to take the tick's place.
+    let mut query = query_named("", "local");
+    query.document = "C01X00T47".into();
+    desk(SOON).screen(query.clone()).await.unwrap();
     // This client reuses the session that the query above began. Its first query must still connect, so it tries many
     // times.
     let hurried = desk(Duration::from_millis(22));
     for _ in 0..40 {
         let begun = std::time::Instant::now();
-        let answer = hurried.screen(query_named("Ambrose Fennimore", "local")).await;
+        let answer = hurried.screen(query.clone()).await;
         // On a busy machine the caller's timer fires late, so it may still be waiting at the tick.
         assert!(answer.is_err() || begun.elapsed() >= Duration::from_millis(25), "answered within 25 ms");
     }

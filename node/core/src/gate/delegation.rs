@@ -103,7 +103,7 @@ impl Gate {
             remote: None,
             forwarded: None,
             in_browser: false,
-            audited: Arc::default(),
+            marks: Arc::default(),
             permit: Weak::new(),
             arrived: Instant::now(),
             end: Instant::now() + within,

@@ -142,11 +142,20 @@ pub struct Admitted {
     /// Whether showing a level 4 record needs a recent authentication. Any client may opt in; requests through a portal
     /// always do.
     in_browser: bool,
-    /// Whether the request is, or will be, audited whatever happens to the call. Clones share it.
-    audited: Arc<AtomicBool>,
+    /// Clones share them.
+    marks: Arc<Marks>,
     permit: Weak<permits::Held>,
     arrived: Instant,
     end: Instant,
+}
+
+/// What a request's handler has already taken care of.
+#[derive(Debug, Default)]
+struct Marks {
+    /// The request is, or will be, audited whatever happens to the call.
+    is_audited: AtomicBool,
+    /// All its work on hidden records took a fixed time.
+    is_padded: AtomicBool,
 }
 
 impl Gate {
@@ -262,7 +271,7 @@ impl Gate {
             remote: remote.cloned(),
             forwarded: portal.map(|_| portal::client(metadata)),
             in_browser: portal.is_some() || metadata.contains_key(metadata::CLIENT),
-            audited: Arc::default(),
+            marks: Arc::default(),
             permit: Weak::new(),
             arrived: Instant::now(),
             end: Instant::now() + deadline.saturating_sub(ANSWER_MARGIN),
@@ -509,17 +518,26 @@ impl Admitted {
 
     /// A step of a stream, with its own deadline and audit event. Its time starts when it is admitted.
     pub fn renewed(&self, deadline: Duration) -> Self {
-        Self { arrived: Instant::now(), audited: Arc::default(), ..self.with_deadline(deadline) }
+        Self { arrived: Instant::now(), marks: Arc::default(), ..self.with_deadline(deadline) }
     }
 
     /// Marks the request as audited, whatever happens to the call from now on.
     pub fn mark_audited(&self) {
-        self.audited.store(true, Ordering::Relaxed);
+        self.marks.is_audited.store(true, Ordering::Relaxed);
     }
 
     /// Whether the request has been audited.
     pub fn is_audited(&self) -> bool {
-        self.audited.load(Ordering::Relaxed)
+        self.marks.is_audited.load(Ordering::Relaxed)
+    }
+
+    /// Marks that all work on hidden records took a fixed time, so that the answer need not wait for a tick.
+    pub(crate) fn mark_padded(&self) {
+        self.marks.is_padded.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_padded(&self) -> bool {
+        self.marks.is_padded.load(Ordering::Relaxed)
     }
 
     /// The payload of this request's event, so far as it is known before the answer.

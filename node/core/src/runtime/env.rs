@@ -214,18 +214,11 @@ mod tests {
     #[tokio::test]
     async fn a_hold_never_ends_early() {
         for micros in [0, 300, 2_900, 3_100, 7_500] {
-            let end = Instant::now() + Duration::from_micros(micros);
-            Work::Threads.hold_until(end).await;
-            assert!(Instant::now() >= end, "{micros} µs");
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_hold_follows_a_paused_clock() {
-        for work in [Work::Threads, Work::InPlace(Duration::from_secs(1))] {
-            let end = Instant::now() + Duration::from_secs(3_600);
-            work.hold_until(end).await;
-            assert!((end..=end + Duration::from_millis(1)).contains(&Instant::now()), "{work:?}");
+            for work in [Work::Threads, Work::InPlace(Duration::ZERO)] {
+                let end = Instant::now() + Duration::from_micros(micros);
+                work.hold_until(end).await;
+                assert!(Instant::now() >= end, "{work:?}, {micros} µs");
+            }
         }
     }
 }

@@ -40,6 +40,7 @@ use crate::screening::query::ScreeningQuery;
 pub use again::RebuiltHits;
 pub use denied::denied_record;
 pub use hits::{Judge, Kept};
+pub(crate) use joint::has_few_readings;
 pub use joint::{GroupHits, ask_together, is_short};
 pub use late::HistoricalHit;
 use tokio::sync::{Notify, watch};

@@ -141,7 +141,7 @@ impl InquiryService {
         };
         let findings = self.run_in_background(admitted, others).await?;
         // Round the duration up, because the event records it and part of it was spent on hidden records.
-        tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        self.work.hold_until(tick_after(begun, Instant::now(), TICK)).await;
         Ok(findings)
     }
 

@@ -157,7 +157,7 @@ impl InquiryService {
         };
         let findings = self.run_in_background(admitted, work).await?;
         // Round the duration up, so that it does not reveal the time spent on hidden records.
-        tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        self.work.hold_until(tick_after(begun, Instant::now(), TICK)).await;
         self.release_page(FIND_PHRASE, admitted, findings, page).await
     }
 

@@ -61,7 +61,7 @@ impl PersonService {
         body.named = named;
         let payload = EventPayload { results: pool.shown(id, &body)?, ..admitted.payload() };
         // Round the duration up: the audit event records it, and it must not reveal the time spent on hidden records.
-        tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        self.work.hold_until(tick_after(begun, Instant::now(), TICK)).await;
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(GET.kind), payload)).await
     }
 }

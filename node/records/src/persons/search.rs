@@ -203,7 +203,7 @@ impl PersonService {
         };
         let payload = EventPayload { results, denied: findings.denied.take(), beside, ..admitted.payload() };
         // Round the duration up: the audit event records it, and it must not reveal the time spent on hidden records.
-        tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        self.work.hold_until(tick_after(begun, Instant::now(), TICK)).await;
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SEARCH.kind), payload)).await
     }
 }

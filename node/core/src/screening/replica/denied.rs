@@ -22,17 +22,21 @@ use crate::screening::query::ScreeningQuery;
 pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
 
 /// The records that would be hits if the caller saw them: the best `DENIED_MAX`, and perhaps others. `views` has one
-/// element for each source, or is empty; `leads` has one for each search.
-pub(super) fn denied(
+/// element for each source, or is empty; `leads` has one for each search, and gains the hidden leads that it lacks.
+pub(super) fn denied<'a>(
     screening: &ScreeningQuery,
     sources: &[Source<'_>],
-    views: &[Views],
-    leads: &[Leads<'_>],
+    views: &'a [Views],
+    leads: &mut [Leads<'a>],
     until: Instant,
 ) -> storage::Result<Vec<DeniedRecord>> {
     let (mut denied, mut best, mut seen) = (Vec::new(), Best::new(DENIED_MAX), BTreeSet::new());
     let has_time_left = || Instant::now() < until;
     for (mut judging, leads) in Judging::all(screening, &sources[0].judge.tables).into_iter().zip(leads) {
+        match leads.add_hidden(views, &judging.search.prepared, screening.visibility.sought(), &has_time_left) {
+            Ok(()) | Err(IndexError::GivenUp) => {}
+            Err(error) => tracing::error!(%error, "cannot search the restricted lookouts for the audit log"),
+        }
         // The index offers all of an owner's level 1 lookouts to a caller who was granted one of its lists.
         let may_be_hidden = |lead: &&Lead| match screening.visibility.sought() {
             Sought::Of(grants) => grants.has_lists() && !visible(grants, leads.labels(lead)),
@@ -46,15 +50,7 @@ pub(super) fn denied(
                 .chain(&offered)
                 .filter(|lead| lead.group == group && source.queued.binary_search(&lead.id).is_err());
             let hidden: BTreeMap<RecordId, Lead> = hidden.map(|lead| (lead.id, *lead)).collect();
-            let mut found: Vec<Candidate> = hidden.values().copied().map(Candidate::from).collect();
-            match views
-                .get(group)
-                .map(|it| it.hidden_of_level_4(&judging.search.prepared, screening.visibility.sought(), &has_time_left))
-            {
-                Some(Ok(of_level_4)) => found.extend(of_level_4),
-                None | Some(Err(IndexError::GivenUp)) => {}
-                Some(Err(error)) => tracing::error!(%error, "cannot search the level 4 index for the audit log"),
-            }
+            let found: Vec<Candidate> = hidden.values().copied().map(Candidate::from).collect();
             for candidate in source.candidates(judging.search, found)? {
                 if !best.may_take(candidate) || !has_time_left() {
                     break;

@@ -33,7 +33,7 @@ use crate::gate::cut::Visibility;
 use crate::keys::Keys;
 use crate::screening::query::Readings;
 use crate::screening::replica::denied::denied;
-use crate::screening::replica::joint::find_leads;
+use crate::screening::replica::joint::{find_leads, find_level_one};
 
 #[path = "selection_test.rs"]
 mod selection;
@@ -269,8 +269,14 @@ impl TestQuery {
     ) -> Denied {
         let (screening, (views, sources)) =
             (self.screening_query(visibility.clone()), self.sources(judge, world, Some(index), queued));
-        let leads = find_leads(&screening, &views, far_off()).expect("answers");
-        Denied::of(denied(&screening, &sources, &views, &leads, far_off()).expect("reads"))
+        let mut leads = find_leads(&screening, &views, far_off()).expect("answers");
+        let audited = Denied::of(denied(&screening, &sources, &views, &mut leads, far_off()).expect("reads"));
+        if search::Leads::is_level_one_enough(&views, visibility.sought()) {
+            let mut leads = find_level_one(&screening, &views, far_off()).expect("answers");
+            let apart = Denied::of(denied(&screening, &sources, &views, &mut leads, far_off()).expect("reads"));
+            assert_eq!(apart, audited, "after a search of level 1 alone");
+        }
+        audited
     }
 
     /// As in `Replica::ask`, a query without a name uses neither index nor feed.

@@ -43,6 +43,9 @@ pub struct GroupHits {
     pub denied: Vec<DeniedRecord>,
     /// When the hits were ready, if a search for hidden matches followed.
     pub answered: Option<Instant>,
+    /// When the work on hidden records began, if the hits were found without any. It is brought forward by the time
+    /// taken to decide that, which depends on hidden labels.
+    pub(crate) hidden_from: Option<Instant>,
     /// Whether a group has gained slots since the query was routed.
     pub has_gained: bool,
 }
@@ -90,11 +93,16 @@ struct Pass<'a> {
 /// Whether [`ask_together`] is likely to take a few milliseconds at most. A search for hidden matches never counts as
 /// short: a time limit must not truncate it, and its duration must not decide anything.
 pub fn is_short(groups: &[(Replica, Share)], queries: &[ScreeningQuery]) -> bool {
-    let readings = || queries.iter().flat_map(|it| &it.searches);
     queries.iter().all(|it| !it.audits_denied)
-        && readings().count() <= SHORT_READINGS_MAX
-        && readings().filter(|it| it.query.name.is_some()).count() <= SHORT_NAMES_MAX
+        && has_few_readings(queries)
         && groups.iter().map(|(replica, _)| replica.lookouts()).sum::<u64>() <= SHORT_LOOKOUTS_MAX
+}
+
+/// Whether the queries have few enough readings for a short search.
+pub(crate) fn has_few_readings(queries: &[ScreeningQuery]) -> bool {
+    let readings = || queries.iter().flat_map(|it| &it.searches);
+    readings().count() <= SHORT_READINGS_MAX
+        && readings().filter(|it| it.query.name.is_some()).count() <= SHORT_NAMES_MAX
 }
 
 /// Searches the groups whose index is up to date. After a failure it returns no group; [`Replica::ask`] then finds the
@@ -222,18 +230,24 @@ impl Pass<'_> {
             is_indexed,
         });
         let (sources, mut to_audit): (Vec<_>, _) = (sources.collect(), Vec::new());
+        let deciding = Instant::now();
+        // Without the index, numbers are looked up among the tokens of all records, hidden or not.
+        let is_level_one_enough = is_indexed
+            && self.queries.iter().any(|it| it.audits_denied)
+            && self.queries.iter().all(|it| Leads::is_level_one_enough(&views, it.visibility.sought()));
+        let time_to_decide = deciding.elapsed();
+        let failed = |error: IndexError| match error {
+            IndexError::GivenUp => first.0.judge.too_slow(),
+            error => ApiError::Internal(error.to_string()),
+        };
         for screening in self.queries {
-            let find = |views| {
-                find_leads(screening, views, self.until).map_err(|error| match error {
-                    IndexError::GivenUp => first.0.judge.too_slow(),
-                    error => ApiError::Internal(error.to_string()),
-                })
-            };
             let mut leads = match ahead.next() {
                 Some(leads) => among(leads, &searched),
-                None => find(&views)?,
+                None if is_level_one_enough => find_level_one(screening, &views, self.until).map_err(failed)?,
+                None => find_leads(screening, &views, self.until).map_err(failed)?,
             };
-            let hinted = find(&hints)?.into_iter().map(|leads| leads.shown.into_iter().map(Into::into).collect());
+            let hinted = find_leads(screening, &hints, self.until).map_err(failed)?;
+            let hinted = hinted.into_iter().map(|leads| leads.shown.into_iter().map(Into::into).collect());
             let mut selection = Selection::new(screening, &sources, self.until);
             selection.add_stored(&Vec::from_iter(hinted))?;
             selection.add_leads(&mut leads)?;
@@ -245,9 +259,10 @@ impl Pass<'_> {
             to_audit.extend(screening.audits_denied.then_some((screening, leads)));
         }
         found.answered = (!to_audit.is_empty()).then(Instant::now);
-        for (screening, leads) in to_audit {
+        found.hidden_from = found.answered.filter(|_| is_level_one_enough).map(|answered| answered - time_to_decide);
+        for (screening, mut leads) in to_audit {
             let until = self.until.min(Instant::now() + SEARCH_MAX);
-            found.denied.extend(denied(screening, &sources, &views, &leads, until)?);
+            found.denied.extend(denied(screening, &sources, &views, &mut leads, until)?);
         }
         Ok(found)
     }
@@ -275,6 +290,18 @@ pub(super) fn find_leads<'a>(
 ) -> Result<Vec<Leads<'a>>, IndexError> {
     let find = |search: &Search| {
         Leads::find(views, &search.prepared, screening.visibility.sought(), &|| Instant::now() < until)
+    };
+    screening.searches.iter().map(find).collect()
+}
+
+/// Like [`find_leads`], for a caller of whom [`Leads::is_level_one_enough`] holds.
+pub(super) fn find_level_one<'a>(
+    screening: &ScreeningQuery,
+    views: &'a [Views],
+    until: Instant,
+) -> Result<Vec<Leads<'a>>, IndexError> {
+    let find = |search: &Search| {
+        Leads::find_level_one(views, &search.prepared, screening.visibility.sought(), &|| Instant::now() < until)
     };
     screening.searches.iter().map(find).collect()
 }

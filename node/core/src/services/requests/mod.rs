@@ -58,6 +58,7 @@ use crate::gate::{Admission, Admitted, Denials, Gate, Need, OpenStream, Spending
 use crate::records::Records;
 use crate::records::store::RecordStore;
 use crate::runtime::cached::Cached;
+use crate::runtime::env::Work;
 use crate::runtime::error::{ApiError, AuditError};
 use crate::services::monitoring::Metrics;
 use crate::services::requests::shown::Fetched;
@@ -132,7 +133,8 @@ impl Call {
 pub const UNDECLARED: Call = Call { name: "large_request", kind: EventKind::Administration, need: Need::Session };
 
 /// Subject queries are answered after this time, or twice that, and so on. Otherwise their latency would reveal work on
-/// hidden records (T03). Lanes need no padding, because every lane sees that a lookout exists.
+/// hidden records (T03). A screening that kept that work within its window is exempt. Lanes need no padding, because
+/// every lane sees that a lookout exists.
 pub const TICK: Duration = Duration::from_millis(25);
 /// If a record requested by id is missing or hidden, the audited duration is rounded up to a multiple of this.
 const MISSED_MICROS: u64 = TICK.as_micros() as u64;
@@ -156,6 +158,7 @@ pub struct Requests {
     pub(crate) store: Arc<dyn RecordStore>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) keepers: TaskTracker,
+    pub(crate) work: Work,
     pub(crate) accounts_for_everybody: Arc<Cached<bool>>,
     pub(crate) clock_steps: Arc<clock_steps::ClockSteps>,
 }

@@ -15,6 +15,7 @@ use tracing::{Instrument, Span, debug_span};
 
 use crate::audit::Released;
 use crate::gate::{Admitted, Permit};
+use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::services::requests::{
     Call, Counted, DENIED_TICK, PADDED_DEADLINE_MIN, Requests, TICK, tick_after, unanswered,
@@ -193,13 +194,15 @@ impl<'a> Serving<'a> {
     fn succeed(mut self: Box<Self>) -> BoxFuture<'a, ()> {
         self.attempt.ended = true;
         self.attempt.service.count_sign_in(self.attempt.call, &self.attempt.admitted, None);
+        let (work, is_padded) = (self.attempt.service.work, self.attempt.admitted.is_padded());
         Box::pin(async move {
             if let Some(HeldPermit { permit_guard, ticks_from }) = self.permit {
+                let ticks_from = ticks_from.filter(|_| !is_padded);
                 if self.counted.call.need.is_query() && !self.counted.call.is_about_faces() {
                     permit_guard.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
                 }
                 drop(permit_guard);
-                next_tick(ticks_from).await;
+                next_tick(work, ticks_from).await;
             }
             self.counted.succeeded();
         })
@@ -212,15 +215,15 @@ impl<'a> Serving<'a> {
             let Self { attempt, limit, permit, counted } = *self;
             let error = attempt.service.refused(attempt.call, &attempt.admitted, error).instrument(limit.span).await;
             attempt.service.count_sign_in(attempt.call, &attempt.admitted, Some(&error));
-            next_tick(permit.and_then(|permit| permit.ticks_from)).await;
+            next_tick(attempt.service.work, permit.and_then(|permit| permit.ticks_from)).await;
             counted.failed(error)
         })
     }
 }
 
-async fn next_tick(from: Option<Instant>) {
+async fn next_tick(work: Work, from: Option<Instant>) {
     if let Some(begun) = from {
-        sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        work.hold_until(tick_after(begun, Instant::now(), TICK)).await;
     }
 }
 

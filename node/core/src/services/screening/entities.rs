@@ -23,12 +23,13 @@ use crate::services::requests::shown::Fetched;
 use crate::services::requests::terms::AuditTerms;
 use crate::services::screening::{ScreeningService, plain_response};
 use crate::services::search::input::QueryInput;
+use crate::services::search::window::Padding;
 use crate::services::writing::handlers::Reply;
 
 rpcs! { entities_server::Entities for ScreeningService, |service, admitted, call, it| {
     screen as SCREEN: Call { name: "screen_entity", kind: EventKind::Query, need: Need::Question },
         audit (it.terms())
-        => service.screen_entity(admitted, it, Default::default(), plain_response).await;
+        => service.screen_entity(admitted, it, Default::default(), Padding::Window, plain_response).await;
     screen_with_records: Call { name: "screen_with_records", ..SCREEN },
         audit (it.terms())
         => service.screen_with_records(admitted, it, Default::default()).await;
@@ -44,6 +45,7 @@ impl ScreeningService {
         admitted: &Admitted,
         request: message::ScreenEntityRequest,
         particulars: message::Particulars,
+        padding: Padding,
         wrap: impl FnOnce(message::ScreenResponse, &mut EventPayload, &mut Fetched) -> Result<T, ApiError>,
     ) -> Reply<T> {
         if admitted.caller.purpose.as_str() == PRIMARY {
@@ -70,7 +72,7 @@ impl ScreeningService {
         } else {
             (None, prepare()?)
         };
-        let answered = self.searcher.search(admitted, &queries, input.freshness).await?;
+        let answered = self.searcher.search_for_screen(admitted, &queries, &input, padding).await?;
         drop(permit);
         self.answer_screen((SCREEN.kind, admitted), (&input, &rules), answered, None, wrap).await
     }

@@ -19,6 +19,7 @@ use crate::runtime::error::ApiError;
 use crate::services::reading::require_visible;
 use crate::services::requests::shown::Fetched;
 use crate::services::screening::ScreeningService;
+use crate::services::search::window::Padding;
 use crate::services::writing::handlers::Reply;
 
 /// The most kinds of subject in a request.
@@ -43,8 +44,11 @@ impl ScreeningService {
         let viewer = viewer.ok_or_else(|| admitted.also_needs(Function::RecordView))?;
         bounded("subjects", subjects.len(), SUBJECTS_MAX)?;
         bounded("sources", sources.len(), PAGE_MAX)?;
+        let mut padding = Padding::Window;
         for source in sources.iter().filter(|source| !source.is_empty()) {
-            Box::pin(self.require_source(admitted, source)).await?;
+            if Box::pin(self.require_source(admitted, source)).await? == Padding::Ticks {
+                padding = Padding::Ticks;
+            }
         }
         let wanted = Wanted { count, subjects, sources };
         let attach = |screen: message::ScreenResponse, payload: &mut EventPayload, fetched: &mut Fetched| {
@@ -57,7 +61,7 @@ impl ScreeningService {
             payload.beside = Beside::of(shown.records, shown.queries);
             Ok(message::ScreenWithRecordsResponse { screen: Some(screen), records, as_of: None, audit: None })
         };
-        self.screen_entity(admitted, entity.unwrap_or_default(), particulars, attach).await
+        self.screen_entity(admitted, entity.unwrap_or_default(), particulars, padding, attach).await
     }
 
     /// The wanted records in order of id. One that has changed since the search, or that the caller may not read, is
@@ -97,30 +101,35 @@ impl ScreeningService {
     }
 
     /// Refuses the name of a source list that is not in the caller's catalog. Otherwise a mistyped name would look like
-    /// a list without hits.
-    async fn require_source(&self, admitted: &Admitted, name: &str) -> Result<(), ApiError> {
+    /// a list without hits. The request keeps its ticks if this may have read a hidden entry.
+    async fn require_source(&self, admitted: &Admitted, name: &str) -> Result<Padding, ApiError> {
         if let Ok(source) = SourceList::new(name) {
+            if self.sees_known_entry(admitted, &source) {
+                return Ok(Padding::Window);
+            }
             if self.sees_source(admitted, &source).await? {
-                return Ok(());
+                return Ok(Padding::Ticks);
             }
             // It may have just been imported.
             self.shards.current(admitted).await?;
-            if self.sees_source(admitted, &source).await? {
-                return Ok(());
+            if self.sees_known_entry(admitted, &source) || self.sees_source(admitted, &source).await? {
+                return Ok(Padding::Ticks);
             }
         }
         Err(Invalid::new("sources", "has a name that is not one of the lists that you may see".into()).into())
     }
 
+    /// Whether the caller sees the entry that this node remembers of a list.
+    fn sees_known_entry(&self, admitted: &Admitted, source: &SourceList) -> bool {
+        let Some(Ok(record)) = self.known_sources.entry_of(source).map(|entry| self.store.watched(entry, None)) else {
+            return false;
+        };
+        require_visible(&admitted.visibility, record.filter(|it| is_entry_of(it, source))).is_ok()
+    }
+
     /// Whether the caller may see a list. As in the catalog, that is so if they see its first entry in any group. A
     /// hidden list causes the same queries as a missing one, so the two cannot be told apart.
     async fn sees_source(&self, admitted: &Admitted, source: &SourceList) -> Result<bool, ApiError> {
-        if let Some(entry) = self.known_sources.entry_of(source)
-            && let Ok(record) = self.store.watched(entry, None)
-            && require_visible(&admitted.visibility, record.filter(|it| is_entry_of(it, source))).is_ok()
-        {
-            return Ok(true);
-        }
         let (routing, query) = (self.shards.routing()?, MarksFirst { sources: vec![source.clone()] });
         for share in routing.shares() {
             if let Some(first) = marks::ask(share, &query).await?.pop().flatten()

@@ -47,6 +47,7 @@ use crate::services::search::bands::{more, only_possible};
 use crate::services::search::input::QueryInput;
 use crate::services::search::messages::results;
 use crate::services::search::screen_answer::{Screened, for_partners};
+use crate::services::search::window::Padding;
 use crate::services::search::{GroupResults, Searcher};
 use crate::services::shards::Shards;
 use crate::services::verdict::PartyFindings;
@@ -119,7 +120,10 @@ impl ScreeningService {
             .with_particulars(&particulars.unwrap_or_default(), &self.tables)?;
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
         let queries = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
-        let answered = self.searcher.search(admitted, &queries, input.freshness).await?;
+        // Documents are read again for a query to partners.
+        let is_local = kind == SCREEN.kind && self.consultations.partner_coverage(admitted).is_none();
+        let padding = if is_local { Padding::Window } else { Padding::Ticks };
+        let answered = self.searcher.search_for_screen(admitted, &queries, &input, padding).await?;
         self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), plain_response)
             .await
     }
@@ -135,21 +139,33 @@ impl ScreeningService {
         for_partners: Option<message::AskPartnersRequest>,
         wrap: impl FnOnce(message::ScreenResponse, &mut EventPayload, &mut Fetched) -> Result<T, ApiError>,
     ) -> Result<Released<T>, ApiError> {
-        self.searcher.require_current_lists(admitted)?;
-        let policy_version = rules.policies.version;
-        let mut as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
-        let GroupResults { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
-        let (reported, read) = match self.documents.reported_or_read(admitted, &input.presented.documents) {
-            Err(ApiError::Group(_)) if partial => (None, Vec::new()),
-            reported => reported?,
+        let GroupResults { mut hits, shortened, more_possible, positions, partial, age, denied, window } = answered;
+        let reported = match self.documents.reported_or_read(admitted, &input.presented.documents) {
+            Err(ApiError::Group(_)) if partial => Ok((None, Vec::new())),
+            reported => reported,
         };
+        let is_reported = matches!(reported, Ok((Some(_), _)));
+        let documents = match reported {
+            Ok((Some(standing), _)) => Ok(self.document_check.for_reported(admitted, input, standing)),
+            Ok((None, read)) => Box::pin(self.document_check.for_query(admitted, input, &read)).await,
+            Err(error) => Err(error),
+        };
+        // Nothing may return before this, because the event of a failure states its duration too. Nothing after it may
+        // touch a hidden record, unless the padding is `Padding::Ticks`.
+        if let Some(window) = window {
+            window.close(self.work, admitted).await;
+        }
+        self.searcher.require_current_lists(admitted)?;
+        let QueryDocuments { mut standing, is_status_unknown, flag, entry, papers, mut fetched } = documents?;
+        let policy_version = rules.policies.version;
+        let mut as_of = self.searcher.as_of(admitted, &positions, age);
         let by_policy = input.threshold.and_then(|_| hits.pop()).map(|hits| of_hits(1, &hits));
         let mut hits = hits.pop().unwrap_or_default();
         let [shortened, more_possible] =
             [shortened, more_possible].map(|it| it.filter(|it| it.contains(&0)).map(|_| vec![0]));
         // A client that does not read `unchecked` would take an answer without hits as clear.
         if let Some(error) =
-            input.presented.errors.first().filter(|_| reported.is_none() && hits.iter().all(Hit::is_possible))
+            input.presented.errors.first().filter(|_| !is_reported && hits.iter().all(Hit::is_possible))
         {
             return Err(error.clone().into());
         }
@@ -163,10 +179,6 @@ impl ScreeningService {
         let at_the_lane =
             kind == SCREEN.kind && SCREEN.need.function(&admitted.caller.purpose) == Some(Function::PrimaryQuery);
         let requested = notices::requested(admitted, &hits, at_the_lane);
-        let QueryDocuments { mut standing, is_status_unknown, flag, entry, papers, mut fetched } = match reported {
-            Some(standing) => self.document_check.for_reported(admitted, input, standing),
-            None => Box::pin(self.document_check.for_query(admitted, input, &read)).await?,
-        };
         standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         let mut flags = match &for_partners {
             Some(request) => Box::pin(self.consultations.partner_flags(admitted, request, &[], kind)).await,

@@ -6,6 +6,7 @@ pub mod messages;
 pub mod other_world;
 pub mod reconstruct;
 pub mod screen_answer;
+pub(crate) mod window;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -43,7 +44,8 @@ use crate::screening::query::{Rules, ScreeningQuery};
 use crate::screening::replica::{Doubt, GroupHits, Replica, ask_together, is_short};
 use crate::services::partners::consult::Consultations;
 use crate::services::requests::{DENIED_TICK, TICK, tick_after};
-use crate::services::search::input::Freshness;
+use crate::services::search::input::{Freshness, QueryInput};
+use crate::services::search::window::{Padding, Window};
 use crate::services::shards::Shards;
 use crate::services::shards::reach::Fresh;
 use crate::services::verdict::Instructions;
@@ -63,6 +65,8 @@ pub struct GroupResults {
     pub age: Duration,
     /// The matches that were withheld, if they are to be audited.
     pub denied: Option<Denied>,
+    /// Set if the search for hidden matches has yet to be padded. Only [`Searcher::search_for_screen`] sets it.
+    pub(crate) window: Option<Window>,
 }
 
 /// The longest that a local answer waits for a group before it is reported as incomplete. An entity with many names
@@ -98,12 +102,39 @@ impl Searcher {
     }
 
     /// Like `search`, for a request that may have just checked the replicas' staleness.
-    pub(crate) async fn search_with_fresh(
+    pub(crate) fn search_with_fresh(
+        &self,
+        admitted: &Admitted,
+        queries: &Arc<Vec<ScreeningQuery>>,
+        freshness: Freshness,
+        fresh: Option<&Fresh>,
+    ) -> impl Future<Output = Result<GroupResults, ApiError>> {
+        self.search_all(admitted, queries, freshness, fresh, None)
+    }
+
+    /// Like `search`, but the results may have a window, which the caller must close after checking the documents.
+    pub(crate) async fn search_for_screen(
+        &self,
+        admitted: &Admitted,
+        queries: &Arc<Vec<ScreeningQuery>>,
+        input: &QueryInput,
+        padding: Padding,
+    ) -> Result<GroupResults, ApiError> {
+        let documents = input.presented.documents.len() + input.presented.doubtful_documents.len();
+        // A read from another node does not fit into a window.
+        let are_local = || self.shards.routing().is_ok_and(|it| it.shares().all(|it| it.group().has_all_documents()));
+        let window_length = Window::length_for(queries, documents)
+            .filter(|_| padding == Padding::Window && (documents == 0 || are_local()));
+        self.search_all(admitted, queries, input.freshness, None, window_length).await
+    }
+
+    async fn search_all(
         &self,
         admitted: &Admitted,
         queries: &Arc<Vec<ScreeningQuery>>,
         freshness: Freshness,
         mut fresh: Option<&Fresh>,
+        mut window_length: Option<Duration>,
     ) -> Result<GroupResults, ApiError> {
         // Reserve time for the audit event, so that a slow group cannot use it up.
         let left = admitted.left()?;
@@ -136,6 +167,8 @@ impl Searcher {
             if !has_gained && !is_routing_outdated {
                 break (routing, answers, trusted);
             }
+            // This attempt's work on hidden records was outside any window.
+            window_length = None;
             admitted.left()?;
             tokio::task::yield_now().await;
         };
@@ -143,16 +176,23 @@ impl Searcher {
         // counts as incomplete.
         answers.extend(trusted.and_then(|()| self.replicas.require_trusted(&routing)).err().map(|it| Err(it.into())));
         let answered = answers.iter().flatten().filter_map(|(found, _)| found.answered).max();
+        // A window needs one pass over all groups. Any other answer has more than one element, or lacks a slot.
+        let window = match &answers[..] {
+            [Ok((found, _))] if routing.whole().is_ok() => {
+                found.hidden_from.zip(window_length).map(|(from, length)| Window { from, length })
+            }
+            _ => None,
+        };
         // Pad the time spent searching for hidden matches, so that the duration does not reveal them.
-        if let Some(answered) = answered {
-            tokio::time::sleep_until(tick_after(answered, Instant::now(), DENIED_TICK)).await;
+        if let Some(answered) = answered.filter(|_| window.is_none()) {
+            self.work.hold_until(tick_after(answered, Instant::now(), DENIED_TICK)).await;
         }
         if let Some(end) = queries.iter().find_map(|it| padded_for_lists(&it.visibility, begun, Instant::now(), until))
         {
             // This wait does not indicate load, and must not keep other requests out.
             admitted.end_load_sample();
             let _parked = admitted.park();
-            tokio::time::sleep_until(end).await;
+            self.work.hold_until(end).await;
         }
         let mut hits = vec![Vec::new(); queries.len()];
         let (mut positions, mut partial, mut age) = (Vec::new(), routing.whole().is_err(), Duration::ZERO);
@@ -182,7 +222,7 @@ impl Searcher {
             }
         }
         let denied = queries.iter().any(|query| query.audits_denied).then(|| Denied::of(withheld));
-        Ok(GroupResults { hits, shortened, more_possible, positions, partial, age, denied })
+        Ok(GroupResults { hits, shortened, more_possible, positions, partial, age, denied, window })
     }
 
     /// Fails if the self-test has put a replica in doubt. Just after the node starts, it first waits for each search

@@ -18,6 +18,7 @@ use node_core::audit::island::Island;
 use node_core::cluster::scale::Replicas;
 use node_core::records::Records;
 use node_core::runtime::env::{BoxFuture, Work};
+use node_core::services::primary::relay::LaneRelay;
 use node_core::services::{offline, take_back};
 use node_records::RecordIndexes;
 
@@ -56,6 +57,8 @@ pub(super) struct PeerHost {
     pub work: Work,
     /// Set once the spools are open, if the node has any.
     pub island: Arc<OnceLock<Island>>,
+    /// Set once the services have started.
+    pub lanes: Arc<OnceLock<Arc<LaneRelay>>>,
     pub offers: take_back::Receiver,
 }
 
@@ -87,6 +90,13 @@ impl Host for PeerHost {
                 Some(island) => offline::store_copies(island, &self.records, from, copies).await,
                 None => CopyOutcome::OtherPort,
             }
+        })
+    }
+
+    fn answer_lane_check(&self, from: NodeId, check: Vec<u8>) -> BoxFuture<'_, Result<Option<Vec<u8>>, String>> {
+        Box::pin(async move {
+            let lanes = self.lanes.get().cloned().ok_or_else(|| "the node is starting".to_string())?;
+            lanes.answer(from, check).await.map_err(|error| error.to_string())
         })
     }
 

@@ -176,7 +176,7 @@ impl Node {
         });
         let replicas = Replicas::default();
         let indexes = RecordIndexes::new(groups.clone(), records.clone(), env.tables.clone());
-        let island_of_host = Arc::new(OnceLock::new());
+        let (island_of_host, lanes_of_host) = (Arc::new(OnceLock::new()), Arc::new(OnceLock::new()));
         let host: Arc<dyn Host> = Arc::new(PeerHost {
             archive: archive.clone(),
             replicas: replicas.clone(),
@@ -184,6 +184,7 @@ impl Node {
             records: records.clone(),
             work: env.work,
             island: island_of_host.clone(),
+            lanes: lanes_of_host.clone(),
             offers: take_back::Receiver {
                 groups: groups.clone(),
                 records: records.clone(),
@@ -423,7 +424,9 @@ impl Node {
             stopping: stopping.clone(),
             keepers: keepers.clone(),
         };
-        let Services { core, admin, routes } = Services::start(&parts, &tasks, &node_caller);
+        let Services { core, admin, lanes, routes } =
+            Services::start(&parts, &tasks, &node_caller, options.relays_from);
+        lanes_of_host.get_or_init(|| lanes);
         if options.runs_self_test {
             tasks.spawn(
                 stopping

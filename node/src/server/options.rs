@@ -11,6 +11,7 @@ use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
 use node_core::services::audit_log::scan;
 use node_core::services::pointers::keeper::GROUPS_WITHOUT_POINTERS;
+use node_core::services::primary::relay::RELAYS_FROM;
 use raft::clock::GuardedClock;
 
 /// Rebalancing waits for stable membership at most this long, unless [`Options::balance_after`] says otherwise.
@@ -58,6 +59,9 @@ pub struct Options {
     /// A smaller cluster starts them only for an agreement without level 1.
     #[doc(hidden)]
     pub groups_without_pointers: usize,
+    /// For tests: a port relays its lanes' checks if its round trip to the nearest core node is at least this long.
+    #[doc(hidden)]
+    pub relays_from: Duration,
     /// For tests: how long the record index may wait before it indexes a small number of pending changes.
     #[doc(hidden)]
     pub record_index_delay: Duration,
@@ -97,6 +101,7 @@ impl Default for Options {
             journal_bytes: 256 << 20,
             served_ports: Vec::new(),
             groups_without_pointers: GROUPS_WITHOUT_POINTERS,
+            relays_from: RELAYS_FROM,
             record_index_delay: Duration::from_secs(15),
             runs_self_test: true,
             counts_denials: true,

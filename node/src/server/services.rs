@@ -1,9 +1,11 @@
 //! Builds the services of all crates, starts their background tasks, and routes calls to them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::FutureExt;
 use model::command::envelope::Caller;
+use node_core::services::primary::relay::LaneRelay;
 use node_core::services::requests::v1::Servers;
 use node_core::services::{Core, Parts};
 use tokio_util::task::TaskTracker;
@@ -12,13 +14,15 @@ use tonic::service::Routes;
 pub(super) struct Services {
     pub core: Core,
     pub admin: node_admin::Services,
+    pub lanes: Arc<LaneRelay>,
     pub routes: Routes,
 }
 
 impl Services {
     /// `node` is the caller in the audit events of background tasks.
-    pub fn start(parts: &Parts, tasks: &TaskTracker, node: &Caller) -> Self {
+    pub fn start(parts: &Parts, tasks: &TaskTracker, node: &Caller, relays_from: Duration) -> Self {
         let core = Core::new(parts);
+        let lanes = Arc::new(LaneRelay::new(&core.primary, relays_from));
         let records = node_records::Services::start(parts, &core, tasks);
         let cases = node_cases::Services::new(parts, &core);
         let partners = node_partners::Services::start(parts, &core, tasks, node);
@@ -83,7 +87,7 @@ impl Services {
             personnel: accounts.governance.personnel_server(),
             persons: records.persons.persons_server(),
             placement: admin.placement.placement_server(),
-            primary: core.primary.primary_server(),
+            primary: lanes.clone(),
             proposals: accounts.proposals.proposals_server(),
             readiness: accounts.users.readiness_server(),
             recovery: admin.recovery.recovery_server(),
@@ -126,6 +130,6 @@ impl Services {
             })
         });
         // All services share one fallback route, because the server copies its routes for every connection.
-        Self { core, admin, routes: axum::Router::new().fallback_service(service).into() }
+        Self { core, admin, lanes, routes: axum::Router::new().fallback_service(service).into() }
     }
 }

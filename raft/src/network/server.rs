@@ -369,6 +369,8 @@ impl PeerService {
             crate::groups::OFFER => self.groups.answer_offer(&group, &request.body),
             crate::remote::INDEX_ROWS if !is_member(&group, from) => Err(group.unavailable("it is for members only")),
             crate::remote::INDEX_ROWS => Box::pin(group.answer_index_rows(&request.body)).await,
+            crate::remote::LANE_CHECK => Box::pin(self.groups.answer_lane_check(from, &request.body)).await,
+            crate::remote::LANE_PROBE => self.groups.require_core().map(|()| Vec::new()),
             crate::remote::PROBE => Box::pin(group.answer_probe(&request.body)).await,
             crate::remote::QUERIES => Box::pin(self.groups.answer_queries(&request.body)).await,
             name => Box::pin(group.answer_query(name, &request.body)).await,

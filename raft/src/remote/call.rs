@@ -13,7 +13,7 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
-use super::{DECISION_COPIES, Host};
+use super::{DECISION_COPIES, Host, LANE_CHECK, LANE_PROBE};
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::mirror::{CHECKED_PULL, PULL, STATION_PULL};
@@ -94,7 +94,7 @@ impl Group {
         let expected = |body| if let reply::Body::Shard(reply) = body { Some(reply) } else { None };
         let label = match name {
             PULL | CHECKED_PULL | STATION_PULL => PULL,
-            DECISION_COPIES => DECISION_COPIES,
+            DECISION_COPIES | LANE_CHECK | LANE_PROBE => name,
             _ => "query",
         };
         let reply = router.call_piped(label, (&peer.1, Some(peer.0)), deadline, request, expected).await;

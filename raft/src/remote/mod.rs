@@ -10,8 +10,10 @@ mod coverage;
 mod decision_copies;
 mod index_rows;
 mod inventory;
+mod lane_check;
 mod nearest_core;
 mod probe;
+mod progress;
 mod record_search;
 mod shard;
 mod together;
@@ -51,8 +53,16 @@ pub use index_rows::IndexStep;
 pub(crate) use inventory::INVENTORY;
 #[doc(hidden)]
 pub use inventory::Inventory;
+#[doc(hidden)]
+pub use lane_check::CoreReply;
+pub(crate) use lane_check::LANE_CHECK;
+#[doc(hidden)]
+pub use nearest_core::CoreNode;
+pub(crate) use nearest_core::LANE_PROBE;
 pub(crate) use probe::PROBE;
 pub use probe::Probe;
+#[doc(hidden)]
+pub use progress::SeenIndexes;
 pub use shard::{Catalogue, LocalReplica, RemoteGroup, Shard};
 pub(crate) use together::QUERIES;
 #[doc(hidden)]
@@ -128,6 +138,11 @@ pub trait Host: Send + Sync {
     fn store_decision_copies(&self, _from: NodeId, _copies: DecisionCopies) -> BoxFuture<'_, CopyOutcome> {
         Box::pin(async { CopyOutcome::OtherPort })
     }
+    /// Answers an encoded check that a port relays, or says why it cannot. None if it refuses the request itself.
+    #[doc(hidden)]
+    fn answer_lane_check(&self, _from: NodeId, _check: Vec<u8>) -> BoxFuture<'_, Result<Option<Vec<u8>>, String>> {
+        Box::pin(async { Err("this host serves no lanes".to_string()) })
+    }
     /// Loads a segment of an audit log's archive. It may block.
     fn segment(&self, _group: GroupId, _segment: &Segment) -> storage::Result<Arc<SegmentRows>> {
         Err(storage::StorageError::Archive("this host has none".into()))
@@ -166,6 +181,7 @@ pub(crate) struct Shared {
     checker: OnceLock<Weak<dyn Checker>>,
     repair_waits: Mutex<String>,
     claims: Mutex<coverage::Claims>,
+    cores: Mutex<nearest_core::Survey>,
     started: Instant,
     heavy: Semaphore,
     /// A moving average of the time that light queries take, in microseconds.
@@ -185,6 +201,7 @@ impl Shared {
             checker: OnceLock::new(),
             repair_waits: Mutex::default(),
             claims: Mutex::default(),
+            cores: Mutex::default(),
             recoveries: Default::default(),
             hub: Default::default(),
             started: Instant::now(),

@@ -11,6 +11,7 @@ pub mod island;
 pub mod leadership;
 mod pipeline;
 mod publish;
+pub(crate) mod relayed;
 mod released;
 pub(crate) mod spread;
 #[doc(hidden)]

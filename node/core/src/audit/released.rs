@@ -287,6 +287,15 @@ impl Released<v1::DisposeResponse> {
     }
 }
 
+impl Released<v1::InspectResponse> {
+    /// The bytes that a core node released for this port. None unless they name an event that a quorum has stored.
+    pub(super) fn relayed(encoded: Vec<u8>) -> Option<Self> {
+        let body = v1::InspectResponse::decode(encoded.as_slice()).ok()?;
+        let is_audited = body.audit.as_ref().is_some_and(|audit| audit.released_by == ReleasedBy::Quorum.code());
+        is_audited.then_some(Self(body, Some(encoded)))
+    }
+}
+
 impl Released<v1::FeedPage> {
     /// A page of a feed without its items, which holds no record data.
     #[doc(hidden)]

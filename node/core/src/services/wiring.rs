@@ -324,6 +324,7 @@ impl Core {
             rounds,
             checks,
             advice: Default::default(),
+            awaited: Default::default(),
             parties: RecentParties { case_writer: case_writer.clone(), newest: Default::default() },
         });
         let inspections = Arc::new(InspectionRebuilder {

@@ -19,6 +19,18 @@ impl RecentAdvice {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&encounter).cloned()
     }
 
+    pub(super) fn take(&self, encounter: RequestId) -> Option<Vec<State>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&encounter)
+    }
+
+    pub(super) fn insert(&self, encounter: RequestId, states: Vec<State>) {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.insert(encounter, states);
+        if all.len() > ENCOUNTERS_MAX {
+            all.pop_first();
+        }
+    }
+
     pub fn remember<'a>(
         &self,
         encounter: RequestId,
@@ -26,15 +38,11 @@ impl RecentAdvice {
         travellers: impl IntoIterator<Item = &'a message::Verdict>,
     ) {
         let state = |verdict: &message::Verdict| State::from_code(&verdict.state).unwrap_or(State::AskAgain);
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // While a partner is pending, remember nothing: another node may give the final verdict.
         if party.reasons.iter().any(|reason| reason == Flag::PartnerPending.code()) {
-            all.remove(&encounter);
+            self.take(encounter);
             return;
         }
-        all.insert(encounter, travellers.into_iter().map(state).collect());
-        if all.len() > ENCOUNTERS_MAX {
-            all.pop_first();
-        }
+        self.insert(encounter, travellers.into_iter().map(state).collect());
     }
 }

@@ -75,8 +75,16 @@ impl RecentParties {
     pub(super) fn remember(&self, occasion: Occasion, request: &message::InspectRequest, entries: Vec<EntryFacts>) {
         let vehicle = Vehicle { plate: &request.plate, conveyance: &request.conveyance };
         let digests = self.digests(&request.travellers, vehicle, occasion.direction);
+        self.insert(occasion.encounter, digests.into_iter().zip(entries).collect());
+    }
+
+    pub(super) fn take(&self, encounter: RequestId) -> Option<Inspected> {
+        self.lock().remove(&encounter)
+    }
+
+    pub(super) fn insert(&self, encounter: RequestId, travellers: Inspected) {
         let mut all = self.lock();
-        all.insert(occasion.encounter, digests.into_iter().zip(entries).collect());
+        all.insert(encounter, travellers);
         if all.len() > PARTIES_MAX {
             all.pop_first();
         }

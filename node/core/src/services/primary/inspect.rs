@@ -25,6 +25,7 @@ use crate::services::primary::answer::{
     Answer, HISTORY_CHECK, ISSUER_CHECK, LookedUp, MISSING, WITH_ENHANCED, answer_of,
 };
 use crate::services::primary::authenticity::Checked;
+use crate::services::primary::awaited::AwaitedChanges;
 use crate::services::primary::checks::lookouts::search_event;
 use crate::services::primary::checks::partners::{chip_zones, partner_query};
 use crate::services::primary::checks::report::{Gap, Report};
@@ -50,6 +51,7 @@ pub struct Inspector {
     pub(crate) checks: Checks,
     pub advice: RecentAdvice,
     pub(crate) parties: RecentParties,
+    pub(crate) awaited: AwaitedChanges,
 }
 
 /// What the groups returned for a party.
@@ -152,8 +154,16 @@ impl Inspector {
         let unreleased = Unreleased::new(body, Some(as_of), header, payload);
         let released = self.requests.release_with(admitted, unreleased, &shown).await?;
         self.checks.lookouts.after_release(admitted, &answered.hits);
-        self.requests.metrics.lanes.inspected(&admitted.caller.port, released.body());
         Ok(released)
+    }
+
+    /// Counts an answer at the node that the lane called, whichever node made it.
+    pub(super) fn counted(
+        &self,
+        admitted: &Admitted,
+        answer: Result<Released<message::InspectResponse>, ApiError>,
+    ) -> Result<Released<message::InspectResponse>, ApiError> {
+        answer.inspect(|released| self.requests.metrics.lanes.inspected(&admitted.caller.port, released.body()))
     }
 
     /// Counts the verdict that an inspection has once no partner is pending. `first` is its state without partners.

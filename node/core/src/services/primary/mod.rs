@@ -7,6 +7,7 @@ pub mod against;
 pub mod answer;
 pub mod attachments;
 pub mod authenticity;
+pub(crate) mod awaited;
 pub mod checks;
 pub mod correct;
 pub mod correct_fields;
@@ -29,6 +30,8 @@ pub mod queries;
 pub mod recheck;
 pub mod reconstruct;
 pub mod referral;
+#[doc(hidden)]
+pub mod relay;
 pub mod round;
 pub mod scans;
 
@@ -81,11 +84,11 @@ rpcs! { primary_server::Primary for PrimaryService, |service, admitted, call, it
     // An inspection always counts as primary, whatever purpose the caller states.
     inspect as INSPECT: Call::new("inspect", EventKind::Inspect, Function::PrimaryQuery),
         audit (it.terms())
-        => service.inspector.inspect(admitted, it).await;
+        => service.inspector.counted(admitted, service.inspector.inspect(admitted, it).await);
     // `examine` is counted as `inspect` in the metrics, so that the lanes' alerts and dashboards cover it.
     examine: INSPECT,
         audit (it.terms())
-        => service.inspector.examine(admitted, it).await;
+        => service.inspector.counted(admitted, service.inspector.examine(admitted, it).await);
     decide: Call { name: "decide", ..DISPOSE },
         audit (it.terms())
         => service.dispositions.decide_at_the_lane(admitted, it).await;

@@ -25,6 +25,9 @@ use crate::services::shards::reach::LANE_WAIT;
 use crate::services::stays::Occasion;
 use crate::services::verdict::Instructions;
 
+const LOOKOUTS: &str = "lookouts";
+const BEHIND: &str = "this node lacks changes that the check at the lane included";
+
 /// What any lane would be told about a party, without the lookouts' instructions.
 pub struct ScreenedParty {
     pub travellers: Vec<ScreenedMember>,
@@ -73,6 +76,10 @@ impl Inspector {
             (Party::read(&request, admitted.at, &self.tables)?, self.searcher.rules(Purpose::new(PRIMARY)?)?);
         let scan_findings = Box::pin(self.checks.chips.recall(admitted, occasion.encounter, &mut party)).await;
         let scans = Vec::from_iter(scan_findings.iter().map(|it| Checked::recalled(it.flags.clone())));
+        let is_behind = !self.awaited.catch_up(&self.groups, admitted, occasion.encounter).await;
+        if is_behind {
+            party.travellers.iter_mut().for_each(|it| it.presented.checklist.fail(LOOKOUTS, BEHIND));
+        }
         let lane = self.gate.with_function(admitted, Function::PrimaryQuery).unwrap_or_else(|| admitted.clone());
         let search = self.checks.lookouts.search_as_any_lane(&lane, &party, &rules).await?;
         let (reach, has_conveyance) = (self.shards.reach(&lane, LANE_WAIT)?, !vehicle.conveyance.trim().is_empty());
@@ -103,7 +110,7 @@ impl Inspector {
         let answer = answer_of(lane.request, &party, report, &Instructions::default(), &EventPayload::default());
         let flags = &answer.flags;
         let has_gaps = answer.body.unchecked.len() > flags.partner_gaps.len() || has_missing;
-        let incomplete = has_gaps || search.shortened.is_some();
+        let incomplete = has_gaps || is_behind || search.shortened.is_some();
         let of_vehicle = answer.vehicle.map(|findings| flags.verdict(&findings, |position| position == VEHICLE));
         let (_, verdicts) = flags.verdicts(&answer.local);
         let members = verdicts.into_iter().chain(of_vehicle).zip(referring);

@@ -10,6 +10,7 @@ use model::records::travel_document::ShownDocument;
 use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
+use serde::{Deserialize, Serialize};
 
 use crate::services::primary::authenticity::SEALS_MAX;
 use crate::services::requests::terms::primary::CHIP_ZONE;
@@ -21,7 +22,7 @@ const LEFT_OUT: &str = "scan_left_out";
 const SCANS: &str = "scans";
 
 /// What a traveller showed besides the printed zone and the typed details.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlsoShown {
     /// The chip's zone, if it is not the printed one.
     pub chip_zone: String,

@@ -30,6 +30,7 @@ pub(crate) use self::lane::LaneTraveller;
 pub use self::lane::{Occasion, StayRows, TravellerStay, shown_ids};
 use self::visas::RecentVisas;
 pub use self::visas::read_visa;
+pub(crate) use self::visas::relayed::RelayedVisa;
 use crate::records::Records;
 use crate::runtime::decoded::Decoded;
 use crate::runtime::env::Work;

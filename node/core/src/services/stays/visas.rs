@@ -1,5 +1,7 @@
 //! Parses the visa that a traveller shows, and remembers it from the inspection until the officer's decision.
 
+pub(super) mod relayed;
+
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 

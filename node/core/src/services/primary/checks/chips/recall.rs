@@ -20,6 +20,7 @@ use model::screening::verdict::{Flag, State};
 use proto::v1 as message;
 use raft::group::Group;
 use search::presented::Presented;
+use serde::{Deserialize, Serialize};
 
 use crate::audit::is_in_reach;
 use crate::gate::Admitted;
@@ -56,7 +57,7 @@ pub(crate) enum Mark {
 }
 
 /// What the scans added for one traveller.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct ScanFindings {
     number: Option<String>,
     person: Option<(String, Option<BirthDate>)>,
@@ -109,6 +110,10 @@ pub struct RecentExaminations(Mutex<BTreeMap<RequestId, Vec<ScanFindings>>>);
 impl RecentExaminations {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<RequestId, Vec<ScanFindings>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn take(&self, encounter: RequestId) -> Option<Vec<ScanFindings>> {
+        self.lock().remove(&encounter)
     }
 
     pub(crate) fn remember(&self, encounter: RequestId, travellers: Vec<ScanFindings>) {

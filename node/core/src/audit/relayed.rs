@@ -1,0 +1,73 @@
+//! Answers that a core node has audited and released for a port (decision 171). The port passes on their exact bytes.
+
+use std::time::Duration;
+
+use model::base::codec::{self, CodecError};
+use prost::Message;
+use proto::v1::InspectResponse;
+use raft::error::GroupError;
+use raft::groups::Groups;
+use raft::remote::{CoreNode, CoreReply, SeenIndexes};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::Released;
+
+#[derive(Serialize, Deserialize)]
+struct Reply<N> {
+    answer: Vec<u8>,
+    notes: N,
+}
+
+/// A core node's answer to a check.
+pub(crate) struct Relayed<N> {
+    pub answer: Released<InspectResponse>,
+    /// For the port's node only, never for its caller.
+    pub notes: N,
+    /// Set if the answer rests on changes that the port's mirrors have yet to receive.
+    pub lacked: Option<SeenIndexes>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RelayError {
+    #[error(transparent)]
+    Group(#[from] GroupError),
+    #[error(transparent)]
+    Codec(#[from] CodecError),
+    #[error("the reply is not an answer that a quorum has audited")]
+    Unaudited,
+}
+
+/// Encodes a core node's reply.
+pub(crate) fn reply<N: Serialize>(answer: Released<InspectResponse>, notes: N) -> Result<Vec<u8>, CodecError> {
+    codec::bytes_of(&Reply { answer: answer.into_encoded(|body| body.encode_to_vec()), notes })
+}
+
+/// Sends an encoded check to a core node. None if that node refuses the request.
+pub(crate) async fn ask<N: DeserializeOwned>(
+    groups: &Groups,
+    core: &CoreNode,
+    check: Vec<u8>,
+    deadline: Duration,
+) -> Result<Option<Relayed<N>>, RelayError> {
+    let Some(CoreReply { body, lacked }) = groups.relay_check(core, check, deadline).await? else { return Ok(None) };
+    let Reply { answer, notes } = codec::payload::<Reply<N>>(&body)?;
+    Ok(Some(Relayed { answer: Released::relayed(answer).ok_or(RelayError::Unaudited)?, notes, lacked }))
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::v1::AuditRef;
+
+    use super::*;
+
+    #[test]
+    fn only_an_answer_that_a_quorum_audited_is_passed_on() {
+        let passed_on = |released_by: Option<&str>| {
+            let audit = released_by.map(|by| AuditRef { released_by: by.into(), ..Default::default() });
+            let sent = InspectResponse { audit, ..Default::default() }.encode_to_vec();
+            Released::relayed(sent.clone()).map(|answer| answer.into_encoded(|_| Vec::new()) == sent)
+        };
+        assert_eq!([Some("quorum"), Some("spool"), None].map(passed_on), [Some(true), None, None]);
+    }
+}

@@ -133,8 +133,9 @@ impl LaneRelay {
     }
 
     /// The core node's answer, once this node remembers the check as its own.
-    async fn ask(&self, core: &CoreNode, call: LaneCall, left: Duration) -> Option<Answer> {
-        let call = codec::bytes_of(&LaneCall { left: left.saturating_sub(core.round_trip), ..call }).ok()?;
+    async fn ask(&self, core: &CoreNode, mut call: LaneCall, left: Duration) -> Option<Answer> {
+        call.left = left.saturating_sub(core.round_trip);
+        let call = codec::bytes_of(&call).ok()?;
         let reply = timeout(left, relayed::ask::<Notes>(&self.groups, core, call, left)).await.ok()?;
         let reply = reply.inspect_err(|error| {
             tracing::debug!(%error, "a core node did not answer a relayed check");

@@ -10,6 +10,7 @@ mod decisions;
 mod drill;
 mod keeper;
 mod neighbours;
+mod patience;
 mod restored;
 mod spools;
 

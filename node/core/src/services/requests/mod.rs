@@ -382,7 +382,7 @@ impl Requests {
             && matches!(answer.told().0.kind(), Some(EventKind::Query | EventKind::Inspect))
             && admitted.accepts_island();
         let keeping = match self.island.as_ref().filter(|_| at_the_lane && !admitted.on_island) {
-            Some(island) => AuditDestination::Either(island, &admitted.caller.port, ISLAND_AFTER.min(left / 2)),
+            Some(island) => AuditDestination::Either(island, &admitted.caller.port, island.patience(left)),
             None => self.keeping(admitted),
         };
         let _parked = admitted.park();

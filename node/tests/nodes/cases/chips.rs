@@ -6,6 +6,7 @@ use emrtd::specimen::{Authority, Chip, Forgery};
 use model::screening::verdict::Flag;
 
 use super::offline::{island, isolate, reconnect};
+use super::relay::{port_relaying_from, relayed};
 use super::*;
 use crate::cluster::eventually;
 use crate::shards::OPERATOR;
@@ -290,6 +291,18 @@ fn an_offline_port_catches_a_forgery_and_keeps_the_referral_through_a_restart() 
     ann.call("Primary/Decide", decision(&forgotten, &anna(), "referred"));
     let waiting = ann.call("Primary/Referrals", json!({}))["referrals"].take();
     assert_eq!(waiting.as_array().unwrap().last().unwrap()["reason"], Flag::ScanReferred.line());
+}
+
+#[test]
+fn a_port_keeps_the_forgery_that_a_core_node_found_for_it_when_its_link_fails() {
+    let mut cluster = port_relaying_from(std::time::Duration::ZERO);
+    let ann = User::signed_on(&cluster, "ann");
+    let answer = relayed(&ann, || ann.try_call("Primary/Examine", with_a_forgery()));
+    let session = ann.1;
+    isolate(&mut cluster, true);
+    let ann = User(&cluster, session);
+    ann.call("Primary/Decide", decision(&answer, &anna(), "referred"));
+    assert_eq!(each(&ann.call("Primary/Referrals", json!({}))["referrals"], "reason"), json!([FORGED]));
 }
 
 #[test]

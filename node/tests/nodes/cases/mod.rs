@@ -25,6 +25,7 @@ mod proposals;
 mod purges;
 mod record_index;
 mod redress;
+mod relay;
 pub mod retention;
 mod secondary;
 mod stays;

@@ -7,6 +7,7 @@ use crate::totals::Totals;
 pub const MUST_REACH: &[&str] = &[
     "a backup was restored",
     "groups of different moments were restored",
+    "a core node answered a port's check",
     "a deadline took effect",
     "a late hit",
     "an edit was approved",

@@ -152,6 +152,10 @@ pub fn options(world: &World) -> Options {
     if crate::topics::pointers::is_in(world) {
         options.groups_without_pointers = 0;
     }
+    // In the other worlds a port relays its checks only if its quickest call is slow enough.
+    if !world.seed.is_multiple_of(2) {
+        options.relays_from = Duration::ZERO;
+    }
     if crate::topics::names::is_in(world) {
         options.record_index_delay = crate::topics::names::INDEX_DELAY;
     }

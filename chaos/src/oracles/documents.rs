@@ -56,16 +56,17 @@ fn count_until(versions: &[Version<'_>], holds: impl Fn(&Version<'_>) -> bool) -
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut passports = stored(case);
     let mut found = acknowledge(case, &mut passports);
-    let mut earlier = BTreeMap::<u64, Positions>::new();
+    let mut earlier = BTreeMap::<(u64, Option<u64>), Positions>::new();
     for (number, operation) in case.operations.iter().enumerate() {
         let (Call::Inspect { message }, Some(Answer::Inspected(answer))) = (&operation.call, operation.answer()) else {
             continue;
         };
         let is_ours = message.travellers.iter().any(|it| is_watched(&it.document));
         let Some(event) = case.evidence.of_primary(operation).filter(|_| is_ours) else { continue };
-        // Each node has one lane, so the node's previous inspection ended before this one began.
+        // Each node has one lane, so the previous inspection that this node answered for the same lane ended before this
+        // one began.
         let current = if case.follows_from_positions(event) { event.positions() } else { Positions::new() };
-        let before = earlier.insert(event.leaf.header.node, current.clone()).unwrap_or_default();
+        let before = earlier.insert((event.leaf.header.node, event.relayed_by()), current.clone()).unwrap_or_default();
         let lane = Lane { case, operation, event, positions: [before, current] };
         for (traveller_index, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers))
         {

@@ -32,6 +32,11 @@ impl Event {
         self.payload.epoch.is_some()
     }
 
+    /// The port that relayed the check to the node that answered, if one did.
+    pub fn relayed_by(&self) -> Option<u64> {
+        self.payload.address.as_deref()?.rsplit_once(" via node ")?.1.parse().ok()
+    }
+
     /// The applied index of each group on the node that answered.
     pub fn positions(&self) -> BTreeMap<GroupId, u64> {
         let positions = self.payload.as_of.iter();

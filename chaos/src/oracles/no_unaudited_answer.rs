@@ -22,6 +22,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         };
         let number = held.operation;
+        if case.evidence.event(&held.receipt).is_some_and(|event| event.relayed_by().is_some()) {
+            case.run.trace.mark("a core node answered a port's check");
+        }
         match case.evidence.event(&held.receipt) {
             None => found.push((*ended_ms, format!("answer {number} has no event; receipt `{}`", held.receipt))),
             // An island's event reaches the log after the answer. Injected power failures test instead that the event

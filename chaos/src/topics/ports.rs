@@ -16,6 +16,7 @@ pub const TOPIC: Topic = Topic {
     fits: |world| world.port.is_some() && (world.sharded.is_some() || world.nodes == 5),
     draw,
     marks: &[
+        "a core node answered a port's check",
         "a port was added without a move",
         "a session was used at another port",
         "a station's sessions were compared",

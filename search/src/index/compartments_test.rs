@@ -154,12 +154,14 @@ fn two_worlds(steps: Vec<Step>, inputs: Vec<(TestQuery, Grants)>) -> Result<(), 
         prop_assert_eq!(&in_order([met.hidden, of_level_4].concat()), &hidden);
         // The leads are the same, also if level 1 is searched first and alone.
         let (groups, sought) = (std::slice::from_ref(&views), Sought::Of(&grants));
-        let mut searches = vec![Leads::find(groups, &query, sought, &|| true)];
+        let mut searches = vec![Leads::find(groups, &query, sought, &|| true).expect("answers")];
         if Leads::is_level_one_enough(groups, sought) {
-            searches.push(Leads::find_level_one(groups, &query, sought, &|| true));
+            let mut leads = Leads::find_level_one(groups, &query, sought, &|| true).expect("answers");
+            prop_assert_eq!(&candidates(&leads.shown), &met.shown);
+            leads.add_classes(groups, &query, sought, &|| true).expect("answers");
+            searches.push(leads);
         }
-        for leads in searches {
-            let mut leads = leads.expect("answers");
+        for mut leads in searches {
             leads.add_hidden(groups, &query, sought, &|| true).expect("answers");
             prop_assert_eq!(&candidates(&leads.shown), &met.shown);
             prop_assert_eq!(&candidates(&leads.hidden), &hidden);
@@ -272,6 +274,32 @@ fn level_1_is_enough_only_for_a_caller_who_sees_all_of_it_and_nothing_else() {
     assert!(!is_enough(Principal { level_one: false, ..green() }));
     assert!(!is_enough(Principal { datasets: [Dataset::Apis].into(), ..green() }));
     assert!(!Leads::is_level_one_enough(&[both.views()], Sought::All));
+}
+
+#[test]
+fn a_level_1_row_in_the_index_of_level_4_is_still_found() {
+    let both = memory();
+    let change = RowChange::of(&put(1, "Aurelio Zawahiri", testing::level_one()));
+    both.write_rows(vec![RowChange { is_named: true, ..change }], 1).expect("writes");
+    let (groups, grants) = ([both.views()], Grants::of(&green()));
+    let query = prepared(&(Some("Aurelio Zawahiri".into()), None, 70));
+    for sought in [Sought::All, Sought::Of(&grants)] {
+        assert!(!Leads::is_level_one_enough(&groups, sought));
+        assert_eq!(Leads::find(&groups, &query, sought, &|| true).expect("answers").shown.len(), 1);
+    }
+}
+
+#[test]
+fn hidden_leads_of_level_3_outlast_a_search_of_level_4_that_is_given_up() {
+    let both = memory();
+    let changes = [put(1, "Aurelio Zawahiri", of_class("CBP/gangs")), put(2, "Aurelio Zawahiri", named("smith"))];
+    both.write(&changes, 1).expect("writes");
+    let (groups, grants) = ([both.views()], Grants::of(&green()));
+    let (query, sought) = (prepared(&(Some("Aurelio Zawahiri".into()), None, 70)), Sought::Of(&grants));
+    let mut leads = Leads::find_level_one(&groups, &query, sought, &|| true).expect("answers");
+    leads.add_classes(&groups, &query, sought, &|| true).expect("answers");
+    assert!(matches!(leads.add_hidden(&groups, &query, sought, &|| false), Err(IndexError::GivenUp)));
+    assert_eq!(Vec::from_iter(leads.hidden.iter().map(|lead| lead.id)), [id(1)]);
 }
 
 /// After a crash between the two commits the older one decides the coverage, and a record in both indexes is found

@@ -69,8 +69,6 @@ pub struct Leads<'a> {
     /// Leads that the caller may not see, kept only for the audit. Those of access level 4 need [`Self::add_hidden`].
     pub hidden: Vec<Lead>,
     sources: Vec<Source<'a>>,
-    /// Whether levels 2 and 3 have yet to be searched.
-    lacks_classes: bool,
 }
 
 /// A word of an indexed name.
@@ -96,10 +94,9 @@ impl<'a> Leads<'a> {
         sought: Sought<'_>,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Self, IndexError> {
-        let mut leads = Self::default();
-        leads.add(groups.iter().map(level_one), query, sought, true, still_wanted)?;
-        leads.add(groups.iter().map(classes), query, sought, true, still_wanted)?;
-        leads.add(groups.iter().map(level_four), query, sought, false, still_wanted)?;
+        let mut leads = Self::find_level_one(groups, query, sought, still_wanted)?;
+        leads.add_classes(groups, query, sought, still_wanted)?;
+        leads.add_named(groups, query, sought, false, still_wanted)?;
         Ok(leads)
     }
 
@@ -108,12 +105,12 @@ impl<'a> Leads<'a> {
     #[doc(hidden)]
     pub fn is_level_one_enough(groups: &[Views], sought: Sought<'_>) -> bool {
         let Some(caller) = Caller::of(sought).filter(Caller::sees_all_of_level_one) else { return false };
-        let restricted = groups.iter().flat_map(|views| [classes(views), level_four(views)]);
+        let restricted = groups.iter().flat_map(|views| [classes(views), level_four(views), misplaced(views)]);
         !restricted.flat_map(|part| &part.segments).any(|live| live.segment.labelled.shown(Some(&caller)).has_any())
     }
 
     /// Like [`Self::find`], without touching a restricted record. It misses visible leads unless
-    /// [`Self::is_level_one_enough`] holds for the same views.
+    /// [`Self::is_level_one_enough`] holds for the same views, and hidden ones until [`Self::add_classes`].
     #[doc(hidden)]
     pub fn find_level_one(
         groups: &'a [Views],
@@ -121,13 +118,25 @@ impl<'a> Leads<'a> {
         sought: Sought<'_>,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Self, IndexError> {
-        let mut leads = Self { lacks_classes: true, ..Self::default() };
+        let mut leads = Self::default();
         leads.add(groups.iter().map(level_one), query, sought, true, still_wanted)?;
         Ok(leads)
     }
 
-    /// Adds the hidden leads that the search left out. Only for the audit, after the answer is made. After an error,
-    /// the leads that remain can still be scored.
+    /// Adds levels 2 and 3 to the result of [`Self::find_level_one`]. After an error the leads must not be used.
+    #[doc(hidden)]
+    pub fn add_classes(
+        &mut self,
+        groups: &'a [Views],
+        query: &PreparedQuery,
+        sought: Sought<'_>,
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<(), IndexError> {
+        self.add(groups.iter().map(classes), query, sought, true, still_wanted)
+    }
+
+    /// Adds the hidden leads of level 4. Only for the audit, after the answer is made. After an error, the leads that
+    /// remain can still be scored.
     #[doc(hidden)]
     pub fn add_hidden(
         &mut self,
@@ -136,14 +145,25 @@ impl<'a> Leads<'a> {
         sought: Sought<'_>,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<(), IndexError> {
-        let (shown, lacks_classes) = (self.shown.len(), std::mem::take(&mut self.lacks_classes));
-        let added = self
-            .add(groups.iter().filter(|_| lacks_classes).map(classes), query, sought, true, still_wanted)
-            .and_then(|()| self.add(groups.iter().map(level_four), query, sought, true, still_wanted));
+        let shown = self.shown.len();
+        let added = self.add_named(groups, query, sought, true, still_wanted);
         let sources = self.sources.len() as u32;
         self.shown.truncate(shown);
         self.hidden.retain(|lead| lead.source < sources);
         added
+    }
+
+    /// Searches every row of the level 4 indexes.
+    fn add_named(
+        &mut self,
+        groups: &'a [Views],
+        query: &PreparedQuery,
+        sought: Sought<'_>,
+        with_hidden: bool,
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<(), IndexError> {
+        self.add(groups.iter().map(level_four), query, sought, with_hidden, still_wanted)?;
+        self.add(groups.iter().map(misplaced), query, sought, with_hidden, still_wanted)
     }
 
     /// Searches some parts. A lead's group is the position of its part among them.
@@ -268,4 +288,10 @@ fn classes(views: &Views) -> &Part {
 
 fn level_four(views: &Views) -> &Part {
     &views.named.parts.restricted
+}
+
+/// Level 1 rows in the index of level 4. Only a fault puts one there, such as a wrong byte in a leader's prepared rows or
+/// swapped directories. The self-test counts it as indexed, so it must be found.
+fn misplaced(views: &Views) -> &Part {
+    &views.named.parts.level_one
 }

@@ -22,7 +22,7 @@ use crate::screening::query::ScreeningQuery;
 pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
 
 /// The records that would be hits if the caller saw them: the best `DENIED_MAX`, and perhaps others. `views` has one
-/// element for each source, or is empty; `leads` has one for each search, and gains the hidden leads that it lacks.
+/// element for each source, or is empty; `leads` has one for each search, and gains the hidden leads of level 4.
 pub(super) fn denied<'a>(
     screening: &ScreeningQuery,
     sources: &[Source<'_>],
@@ -35,7 +35,7 @@ pub(super) fn denied<'a>(
     for (mut judging, leads) in Judging::all(screening, &sources[0].judge.tables).into_iter().zip(leads) {
         match leads.add_hidden(views, &judging.search.prepared, screening.visibility.sought(), &has_time_left) {
             Ok(()) | Err(IndexError::GivenUp) => {}
-            Err(error) => tracing::error!(%error, "cannot search the restricted lookouts for the audit log"),
+            Err(error) => tracing::error!(%error, "cannot search the level 4 index for the audit log"),
         }
         // The index offers all of an owner's level 1 lookouts to a caller who was granted one of its lists.
         let may_be_hidden = |lead: &&Lead| match screening.visibility.sought() {

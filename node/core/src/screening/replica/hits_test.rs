@@ -33,7 +33,7 @@ use crate::gate::cut::Visibility;
 use crate::keys::Keys;
 use crate::screening::query::Readings;
 use crate::screening::replica::denied::denied;
-use crate::screening::replica::joint::{find_leads, find_level_one};
+use crate::screening::replica::joint::{add_classes, find_leads, find_level_one};
 
 #[path = "selection_test.rs"]
 mod selection;
@@ -273,6 +273,7 @@ impl TestQuery {
         let audited = Denied::of(denied(&screening, &sources, &views, &mut leads, far_off()).expect("reads"));
         if search::Leads::is_level_one_enough(&views, visibility.sought()) {
             let mut leads = find_level_one(&screening, &views, far_off()).expect("answers");
+            add_classes(&screening, &views, &mut leads, far_off()).expect("answers");
             let apart = Denied::of(denied(&screening, &sources, &views, &mut leads, far_off()).expect("reads"));
             assert_eq!(apart, audited, "after a search of level 1 alone");
         }

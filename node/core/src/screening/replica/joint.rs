@@ -261,6 +261,11 @@ impl Pass<'_> {
         found.answered = (!to_audit.is_empty()).then(Instant::now);
         found.hidden_from = found.answered.filter(|_| is_level_one_enough).map(|answered| answered - time_to_decide);
         for (screening, mut leads) in to_audit {
+            // This lookup has the time of the whole search. If it counted towards `SEARCH_MAX`, a caller could use that
+            // up with other names and keep a match out of the audit log.
+            if is_level_one_enough {
+                add_classes(screening, &views, &mut leads, self.until).map_err(failed)?;
+            }
             let until = self.until.min(Instant::now() + SEARCH_MAX);
             found.denied.extend(denied(screening, &sources, &views, &mut leads, until)?);
         }
@@ -304,4 +309,17 @@ pub(super) fn find_level_one<'a>(
         Leads::find_level_one(views, &search.prepared, screening.visibility.sought(), &|| Instant::now() < until)
     };
     screening.searches.iter().map(find).collect()
+}
+
+/// Adds levels 2 and 3 to the leads from [`find_level_one`].
+pub(super) fn add_classes<'a>(
+    screening: &ScreeningQuery,
+    views: &'a [Views],
+    leads: &mut [Leads<'a>],
+    until: Instant,
+) -> Result<(), IndexError> {
+    for (search, leads) in screening.searches.iter().zip(leads) {
+        leads.add_classes(views, &search.prepared, screening.visibility.sought(), &|| Instant::now() < until)?;
+    }
+    Ok(())
 }

@@ -13,10 +13,14 @@ use crate::screening::query::ScreeningQuery;
 use crate::screening::replica::has_few_readings;
 use crate::services::requests::{DENIED_TICK, tick_after};
 
-/// The window for one reading of a name.
+/// The window for one reading of a short name.
 const WINDOW_MIN: Duration = Duration::from_millis(1);
-/// Added for each further reading and each document, so that a caller cannot fill the window up to its edge with them.
+/// Added for each further name unit and each document, so that a caller cannot fill the window up to its edge with them.
 const WINDOW_STEP: Duration = Duration::from_micros(250);
+/// A reading of a name counts as one unit for each this many bytes, because each word is looked up among hidden words.
+const NAME_UNIT_BYTES: usize = 32;
+/// A query with more name units gets no window.
+const NAME_UNITS_MAX: usize = 8;
 /// A query with more documents gets no window.
 const DOCUMENTS_MAX: usize = 4;
 
@@ -53,7 +57,9 @@ impl Window {
             return None;
         }
         let audited = queries.iter().filter(|query| query.audits_denied).flat_map(|query| &query.searches);
-        let further = audited.filter(|search| search.query.name.is_some()).count().checked_sub(1)?;
+        let names = audited.filter_map(|search| search.query.name.as_deref());
+        let units: usize = names.map(|name| name.len().div_ceil(NAME_UNIT_BYTES)).sum();
+        let further = units.checked_sub(1).filter(|further| *further < NAME_UNITS_MAX)?;
         Some(WINDOW_MIN + WINDOW_STEP * (further + documents) as u32)
     }
 
@@ -123,6 +129,11 @@ mod tests {
         assert_eq!(Window::length_for(&repeated(9), 0), None);
         assert_eq!(Window::length_for(&repeated(1), DOCUMENTS_MAX + 1), None);
         assert_eq!(Window::length_for(&queries(&numbered, &subject_query), 1), None);
+        let of_words = |count: usize| {
+            let request = ScreenRequest { name: vec!["Fennimore"; count].join(" "), ..ScreenRequest::default() };
+            Window::length_for(&queries(&request, &subject_query), 0)
+        };
+        assert_eq!([3, 4, 30].map(of_words), [Some(WINDOW_MIN), Some(WINDOW_MIN + WINDOW_STEP), None]);
         for other in [gated(Function::PrimaryQuery), gated(Function::BatchVetting), Visibility::Ungated] {
             assert_eq!(Window::length_for(&queries(&named, &other), 0), None, "{other:?}");
         }

@@ -176,6 +176,21 @@ fn an_agreement_without_level_one_starts_pointers_that_only_its_callers_follow()
 }
 
 #[test]
+fn a_node_that_has_just_started_stores_the_pointers_of_a_refusal_before_it_answers() {
+    let mut cluster = Cluster::with_groups(1, Cuts::default(), 0);
+    await_coverage(&cluster);
+    cluster.power_cut();
+    cluster.power_on();
+    // A node with mirrors cannot tell sooner that there are pointers.
+    if cluster.serving(1) != 1 {
+        await_coverage(&cluster);
+    }
+    let refused = cross(&cluster, "CBP", &traveller("Ivo Brandt", "G1000001"), "", "refused");
+    cluster.run(1, async |_| cluster.node(1).groups().linearize(DEADLINE).await.map(drop)).unwrap();
+    assert!(tables_naming(&cluster, &refused).contains(&"POINTERS"));
+}
+
+#[test]
 fn the_first_round_and_the_count_of_a_visas_entries_get_the_long_tick_only_without_pointers() {
     for without_pointers in [usize::MAX, 0] {
         let cluster = Cluster::with_groups(2, Cuts::by(by_agency), without_pointers);

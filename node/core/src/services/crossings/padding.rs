@@ -1,5 +1,5 @@
 //! Holds the result of a lane's reads until a tick, so that their duration does not reveal hidden records
-//! (decision 86).
+//! (decision 170).
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

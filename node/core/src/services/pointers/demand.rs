@@ -1,4 +1,4 @@
-//! Whether an agreement gives a small cluster a reason to keep pointers (decision 86).
+//! Whether an agreement gives a small cluster a reason to keep pointers (decision 170).
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -7,6 +7,8 @@ use model::access::function::Function;
 use model::access::people::AgreementStage;
 use model::access::people::agreement::AgreementTerms;
 use model::base::time::UnixMillis;
+use model::cluster::feature::Feature;
+use model::cluster::level::Level;
 use model::records::record::{AccessLevel, Dataset};
 use model::storage::tables::AGREEMENTS;
 use raft::group::Group;
@@ -32,6 +34,9 @@ impl Demand {
     /// Whether an agreement lets officers or systems inspect without seeing all agencies' records. Nobody else can lack
     /// level 1 at a lane: a person without an accepted investigation may make no call.
     pub fn exists(&self, directory: &Group, now: UnixMillis) -> bool {
+        if !may_start(directory.machine().level()) {
+            return false;
+        }
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let applied = directory.machine().progress_now().applied;
         if known.as_ref().is_none_or(|it| it.applied != applied && it.at.elapsed() >= REREAD_AFTER)
@@ -42,6 +47,12 @@ impl Demand {
         }
         known.as_ref().is_some_and(|it| it.exists)
     }
+}
+
+/// Whether no node runs a release that would follow a small cluster's pointers for every caller, and might not store
+/// those of a refusal at once. The change came with this feature's level.
+fn may_start(level: Level) -> bool {
+    level.has(Feature::HistoryRechecks)
 }
 
 /// An agreement counts from its approval, so that the pointers can be ready when it takes effect.
@@ -58,6 +69,11 @@ mod tests {
     use model::access::people::AgreementKind;
 
     use super::*;
+
+    #[test]
+    fn an_agreement_starts_no_pointers_before_the_upgrade_is_finished() {
+        assert!(!may_start(Level::NATIONAL) && may_start(Level::INTEGRITY));
+    }
 
     #[test]
     fn only_an_approved_agreement_for_lanes_without_level_one_needs_pointers() {

@@ -24,6 +24,7 @@ use model::records::record::{Dataset, RecordKind, StoredRecord};
 use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
 use model::storage::pointers::{BRIEF_DAYS, Pointer, Traits, slot_of};
+use model::storage::tables::POINTER_PROGRESS;
 use model::storage::view::Timed;
 use raft::group::Group;
 use raft::groups::Groups;
@@ -118,18 +119,30 @@ impl Pointers {
         (!groups.is_empty()).then_some(Covered { generation, groups })
     }
 
+    /// The generation of a slot's pointers, if this node knows that the slot keeps them. Coverage alone would not do:
+    /// another node's lanes may follow the pointers while this one has no coverage, as after its restart.
+    fn generation_kept_by(&self, routing: &Arc<Routing>, slot: SlotId) -> Result<Option<u32>> {
+        let share = routing.holder(slot)?;
+        if let Some(covered) = self.covered(routing).filter(|it| it.groups.contains(&share.id())) {
+            return Ok(Some(covered.generation));
+        }
+        // A mirror lacks the progress.
+        if share.group().is_mirror() || share.read(|state| POINTER_PROGRESS.get(state.0, &slot))?.is_none() {
+            return Ok(None);
+        }
+        self.generation()
+    }
+
     /// Stores the pointers of new crossings of one slot at once, instead of leaving them to the background task.
     pub async fn store_now(&self, ids: &[RecordId]) -> Result<()> {
         let (routing, until) = (self.groups.routing()?, self.valid_until());
-        let Some((first, covered)) = ids.first().zip(self.covered(&routing)) else { return Ok(()) };
-        if !covered.groups.contains(&routing.holder(first.slot())?.id()) {
-            return Ok(());
-        }
+        let Some(first) = ids.first() else { return Ok(()) };
+        let Some(generation) = self.generation_kept_by(&routing, first.slot())? else { return Ok(()) };
         self.groups.linearize_slot(first.slot(), DEADLINE).await?;
         let wanted = Vec::from_iter(ids.iter().map(|id| (CROSSINGS, *id, None)));
         let mut pointers = Vec::new();
         for record in batches::records(&routing, &wanted).await?.into_iter().flatten() {
-            pointers.extend(pointers_of(&self.records, covered.generation, &record));
+            pointers.extend(pointers_of(&self.records, generation, &record));
         }
         self.add(until, pointers).await
     }

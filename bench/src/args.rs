@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::builder::ArgPredicate;
 use clap::{Parser, ValueEnum};
 use generator::border::{Border, BorderConfig};
 use serde::Serialize;
@@ -104,14 +105,17 @@ pub struct Args {
     #[arg(value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub people: u32,
     /// Names on that list and of its travellers. Borders and single new lookouts always have generated names. With the
-    /// phase names, the default is realistic.
+    /// phase names or --soak, the default is realistic.
     #[arg(long, value_enum, default_value_t, default_value_if("phase", "names", "realistic"))]
+    #[arg(default_value_if("soak", ArgPredicate::IsPresent, "realistic"))]
     pub names: Names,
     /// Runs the phase names on one node, not three.
     #[arg(long)]
     pub single_node: bool,
-    /// Persons at the border of the phases targets, users, scale and national; there is a lookout for every ten.
+    /// Persons at the border of the phases targets, users, scale and national; there is a lookout for every ten. With
+    /// --soak the default is 200,000, so that nobody crosses twice in the hour.
     #[arg(long, default_value_t = 5_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
+    #[arg(default_value_if("soak", ArgPredicate::IsPresent, "200000"))]
     pub border: u32,
     /// Accounts of the phases users, targets and national.
     #[arg(long, default_value_t = 90_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
@@ -122,7 +126,7 @@ pub struct Args {
     /// Crossings on record of each of them, a week apart.
     #[arg(long, default_value_t = 1, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100))]
     pub crossings: u32,
-    /// Expired crossings of the phase purge.
+    /// Expired crossings of the phase purge, and of --soak.
     #[arg(long, default_value_t = 100_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub expired: u32,
     /// Crossings of the phase purge that are within their retention period.

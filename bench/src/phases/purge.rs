@@ -21,7 +21,7 @@ use crate::settle::{rest, settle};
 
 const LANES: usize = 6;
 /// The age of the expired crossings: twenty years, which exceeds the retention term for permanent residents.
-const WEEKS_AGO: u32 = 1_044;
+pub const WEEKS_AGO: u32 = 1_044;
 /// The greatest age of the kept crossings: ten years, which is within that term.
 const KEPT_WEEKS: u32 = 522;
 /// Every node starts to compact its files within this time of a purge.
@@ -88,7 +88,7 @@ async fn wait(time: Duration) -> Result<u64, BenchError> {
     Ok(0)
 }
 
-async fn purge(
+pub async fn purge(
     cluster: &Cluster,
     work: &mut impl Iterator<Item = (Client, v1::InspectRequest)>,
     args: &Args,

@@ -35,7 +35,7 @@ use tally::{Done, Tally, Who};
 /// Clients that share the calls inland.
 const LANES: usize = 24;
 /// One call in this many is at the port.
-const PORT_SHARE: usize = 10;
+pub const PORT_SHARE: usize = 10;
 /// The ratio of the capacity to the busiest hour's rate.
 const HEADROOM: f64 = 3.0;
 /// The interval between new lookouts.

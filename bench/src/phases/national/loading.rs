@@ -21,7 +21,12 @@ use crate::phases::users::{Roster, accounts};
 use crate::settle::{rest_after_writes, until_indexed};
 
 /// The number of rows in each imported file. Each file is imported as a separate source.
-const PART: u32 = 100_000;
+pub const PART: u32 = 100_000;
+/// What a node's disk use leaves out.
+pub const LOGS: [&str; 2] = ["log", "raft-log"];
+/// The disk that a soak keeps free for a core node's backups, as a multiple of the node's own: one copy, and the files
+/// that change between backups.
+const BACKUP_ROOM: f64 = 1.5;
 /// Loading documents stops when less disk or memory than this is free. The reserve must hold one more file of
 /// documents, compactions and the measurement itself.
 const HEADROOM: f64 = 2.5 * GB;
@@ -44,7 +49,7 @@ impl Footprint {
         let mean = |nodes: &[Node]| {
             let (mut disk, mut resident) = (0.0, 0.0);
             for node in nodes {
-                disk += file_bytes(&cluster.data_dir(node), &["log", "raft-log"])?;
+                disk += file_bytes(&cluster.data_dir(node), &LOGS)?;
                 resident += memory(node.pid)?.resident as f64;
             }
             Ok::<_, BenchError>((disk / nodes.len() as f64, resident / nodes.len() as f64))
@@ -113,12 +118,17 @@ pub async fn load(
     Ok(Loaded { lookouts, accounts, documents: Stage::end(cluster, count, begun, accounts.after).await? })
 }
 
+/// The source of the list that ends with this number of lookouts.
+pub fn list_source(end: u32) -> String {
+    format!("list-{end}")
+}
+
 async fn load_lookouts(cluster: &Cluster, population: &Population, args: &Args) -> Result<(), BenchError> {
     let (total, file, _window) = (args.national.lookouts, cluster.dir().join("list.csv"), measuring("lookouts"));
     for first in (0..total).step_by(PART as usize) {
         let end = total.min(first + PART);
         population.write_list(&file, args.seed, first as usize..end as usize)?;
-        import::as_source(cluster, &format!("list-{end}"), &file).await?.require_created(end - first)?;
+        import::as_source(cluster, &list_source(end), &file).await?.require_created(end - first)?;
         note(format!("{end} lookouts"));
     }
     std::fs::remove_file(&file).map_err(|error| BenchError::path(&file, error))?;
@@ -140,7 +150,10 @@ fn stolen(row: u32) -> Value {
 async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchError> {
     let (total, file, mut loaded) = (args.national.documents, cluster.dir().join("documents.ndjson"), 0);
     while loaded < total {
-        let free = Headroom::at(cluster.dir(), args.reserve_gb)?;
+        let mut free = Headroom::at(cluster.dir(), args.reserve_gb)?;
+        if args.national.soak.is_some() {
+            free.disk -= BACKUP_ROOM * NODES as f64 * Footprint::of(cluster)?.core_disk;
+        }
         if loaded > 0 && free.disk.min(free.memory) < HEADROOM {
             let [disk, memory] = [free.disk, free.memory].map(|bytes| figure(bytes / GB));
             note(format!("{loaded} of {total} documents fit: {disk} GB of disk and {memory} GB of memory are left"));

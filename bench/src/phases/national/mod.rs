@@ -7,18 +7,20 @@
 mod describe;
 mod loading;
 mod results;
+mod soak;
 mod stand_ins;
 mod windows;
 
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use client::Client;
 use generator::Population;
 use serde::Serialize;
 
 use crate::args::Args;
 use crate::border::shuffled_calls;
-use crate::cluster::NODES;
+use crate::cluster::{Cluster, Mode, NODES};
 use crate::error::BenchError;
 use crate::output::{measuring, note};
 use crate::phases::users::Roster;
@@ -27,7 +29,7 @@ use crate::prepared::{Recipe, Store};
 use crate::settle::{settle, until_pointed};
 use crate::work::Supply;
 use loading::{Footprint, Loaded};
-pub use results::to_text;
+use soak::{Setup, Soak, Timetable};
 use stand_ins::StandIns;
 use windows::{Changes, Idle, Peak, Windows};
 
@@ -44,7 +46,7 @@ struct Size {
 const NATIONAL: Size =
     Size { ports: 328, users: 90_000, lookouts: 1_000_000, documents: 10_000_000, travellers_per_second: 51 };
 
-/// The flags of this phase. It also takes `--accounts`, `--active` and `--border`.
+/// The flags of this phase. It also takes `--accounts`, `--active` and `--border`, and with `--soak`, `--expired`.
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Phase national")]
 pub struct NationalFlags {
@@ -66,6 +68,14 @@ pub struct NationalFlags {
     #[arg(long, default_value_t = NATIONAL.travellers_per_second, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
     travellers: u32,
+    /// Instead of the short windows, run the peak this long (an hour without a value) beside list refreshes, backups
+    /// and a purge, and say whether memory, disk per crossing and p99 stay flat.
+    #[arg(long, value_name = "MINUTES", num_args = 0..=1, default_missing_value = "60")]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=480))]
+    soak: Option<u64>,
+    /// The time of each row of --soak.
+    #[arg(long, default_value_t = 300, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=3_600))]
+    soak_span: u64,
 }
 
 /// What was measured.
@@ -88,16 +98,59 @@ struct Measured {
 
 /// The measurements, and what follows from them for the national size.
 #[derive(Debug, Serialize)]
-pub struct National {
+pub struct Sizing {
     measured: Measured,
     lines: Vec<results::Line>,
 }
 
-impl National {
+impl Sizing {
     /// Failed calls and windows.
-    pub fn errors(&self) -> u64 {
+    fn errors(&self) -> u64 {
         let Measured { through_port, at_core, oldest_session_live, changes, .. } = &self.measured;
         through_port.errors() + at_core.errors() + u64::from(!oldest_session_live) + u64::from(changes.is_none())
+    }
+}
+
+/// The result of the short windows, or of `--soak`.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub enum National {
+    Sizing(Box<Sizing>),
+    Soak { soak: Box<Soak> },
+}
+
+impl National {
+    /// Failed calls, windows and jobs.
+    pub fn errors(&self) -> u64 {
+        match self {
+            Self::Sizing(sizing) => sizing.errors(),
+            Self::Soak { soak } => soak.errors(),
+        }
+    }
+}
+
+/// Formats the results as tables.
+pub fn to_text(national: &National) -> String {
+    match national {
+        National::Sizing(sizing) => results::to_text(sizing),
+        National::Soak { soak } => soak::to_text(soak),
+    }
+}
+
+/// The clients of the officers who work lanes.
+struct Lanes {
+    /// All of them, signed in at the core nodes.
+    at_core: Vec<Client>,
+    /// Those of the real port, signed in at its node.
+    at_port: Vec<Client>,
+}
+
+impl Lanes {
+    async fn sign_in(cluster: &Cluster, sign_ins: &SignIns<'_>, roster: Roster) -> Result<Self, BenchError> {
+        let at_core = sign_ins.sign_in_active(|_| "primary").await?;
+        let of_first_port = (0..roster.active).step_by(roster.ports as usize);
+        let at_port = sign_ins.sign_in_at(&cluster.nodes()[NODES..], of_first_port, |_| "primary").await?;
+        Ok(Self { at_core, at_port })
     }
 }
 
@@ -115,12 +168,14 @@ pub async fn measure(
     supply: &Supply,
     args: &Args,
 ) -> Result<National, BenchError> {
-    let NationalFlags { national_ports: ports, national_groups: groups, lookouts, documents, travellers } =
+    let NationalFlags { national_ports: ports, national_groups: groups, lookouts, documents, travellers, .. } =
         args.national;
+    let timetable = Timetable::of(&args.national)?;
     let roster = Roster { accounts: args.accounts, active: args.users.active.min(args.accounts), ports };
     let contents =
         format!("{roster:?}, {lookouts} lookouts, {documents} documents, border {} {}", args.border, args.crossings);
-    let recipe = Recipe { groups, ..Recipe::new("cluster", contents) };
+    let (name, mode) = if timetable.is_some() { ("soak", Mode::BackedUp) } else { ("cluster", Mode::Playground) };
+    let recipe = Recipe { groups, mode, ..Recipe::new(name, contents) };
     let mut store = Store::new(args, program, dir.join("national"));
     let (cluster, loaded) = match store.resume::<Loaded>(&recipe).await? {
         Some(resumed) => resumed,
@@ -134,6 +189,12 @@ pub async fn measure(
     let loaded = noted("loaded", loaded);
     // A kept cluster still has the stand-in ports of the previous run as members.
     stand_ins::drain(&cluster).await?;
+    let (users, documents) = (roster.accounts, loaded.documents.count);
+    let size = Size { ports, users, lookouts, documents, travellers_per_second: travellers };
+    if let Some(timetable) = timetable {
+        let setup = Setup { cluster: &cluster, population, args, roster, size, timetable };
+        return Ok(National::Soak { soak: Box::new(Box::pin(soak::measure(setup)).await?) });
+    }
 
     // Sign in the idle users first, so that both idle measurements (one port, all ports) have almost the same number of
     // sessions.
@@ -149,9 +210,7 @@ pub async fn measure(
     windows.ports = StandIns::join(&cluster, 1..ports).await?;
 
     let begun = Instant::now();
-    let officers = sign_ins.sign_in_active(|_| "primary").await?;
-    let of_first_port = (0..roster.active).step_by(ports as usize);
-    let lanes = sign_ins.sign_in_at(&cluster.nodes()[NODES..], of_first_port, |_| "primary").await?;
+    let Lanes { at_core: officers, at_port: lanes } = Lanes::sign_in(&cluster, &sign_ins, roster).await?;
     let sign_in_seconds = noted("seconds of sign-in", (idle_users_took + begun.elapsed()).as_secs_f64());
 
     let all_ports = noted("idle with all ports", windows.idle("all-ports").await?);
@@ -166,9 +225,8 @@ pub async fn measure(
     tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
     let changes = windows.changes(supply).await.inspect_err(|error| note(format!("changes failed: {error}"))).ok();
 
-    let (users, documents) = (roster.accounts, loaded.documents.count);
     let measured = Measured {
-        size: Size { ports, users, lookouts, documents, travellers_per_second: travellers },
+        size,
         groups,
         loaded,
         sign_in_seconds,
@@ -180,5 +238,5 @@ pub async fn measure(
         oldest_session_live,
         footprint,
     };
-    Ok(National { lines: results::lines(&measured), measured })
+    Ok(National::Sizing(Box::new(Sizing { lines: results::lines(&measured), measured })))
 }

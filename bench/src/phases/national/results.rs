@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::loading::{Footprint, Loaded, Stage};
 use super::windows::{Peak, Usage};
-use super::{Measured, NATIONAL, National, Size};
+use super::{Measured, NATIONAL, Size, Sizing};
 use crate::headroom::GB;
 use crate::output::{by_code, figure, figure_or_none, table};
 use crate::phases::users::shift::INSPECTION;
@@ -90,6 +90,13 @@ impl Measured {
 }
 
 impl Size {
+    /// This size beside the national one.
+    pub(super) fn to_table(self, title: &str) -> String {
+        let sizes = self.named().into_iter().zip(NATIONAL.named());
+        let rows = sizes.map(|((name, run), (_, goal))| [name.to_string(), run.to_string(), goal.to_string()]);
+        table(title, ["", "in this run", "national"], &Vec::from_iter(rows))
+    }
+
     fn named(self) -> [(&'static str, u32); 5] {
         [
             ("ports", self.ports),
@@ -162,10 +169,7 @@ fn unit_costs(it: &Measured) -> Vec<[String; 2]> {
 }
 
 /// Formats the results as tables.
-pub fn to_text(National { measured: it, lines }: &National) -> String {
-    let sizes = it.size.named().into_iter().zip(NATIONAL.named());
-    let sizes =
-        Vec::from_iter(sizes.map(|((name, run), (_, goal))| [name.to_string(), run.to_string(), goal.to_string()]));
+pub fn to_text(Sizing { measured: it, lines }: &Sizing) -> String {
     let mut calls = Vec::new();
     for (name, peak) in it.peaks() {
         for kind in &peak.calls {
@@ -187,7 +191,7 @@ pub fn to_text(National { measured: it, lines }: &National) -> String {
     );
     let session = if it.oldest_session_live { "still works" } else { "no longer works" };
     [
-        table(&title, ["", "in this run", "national"], &sizes),
+        it.size.to_table(&title),
         table("Calls at the peak", ["", "calls", "failed", "p50 ms", "p99 ms", "max ms"], &calls),
         format!("  The oldest session {session}."),
         format!("  The lanes and mirror clients used {} cores themselves.", figure(it.at_core.usage.own_cpu_ms / 1e3)),

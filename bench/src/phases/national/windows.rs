@@ -129,11 +129,12 @@ impl Windows<'_> {
     ) -> Result<Peak, BenchError> {
         let ((warm_up, time), rate) = (self.args.times(), self.args.national.travellers);
         let mut parties = lanes.iter().cycle().zip(calls);
-        cross(&mut parties, rate, warm_up).await?;
+        Plan::of(&mut parties, rate, warm_up).send().await?;
+        let plan = Plan::of(&mut parties, rate, time);
+        let travellers = plan.travellers;
         let (_window, start) = (measuring(name), self.meter()?);
-        let (crossed, staleness_ms) = tokio::join!(cross(&mut parties, rate, time), self.watch());
-        let (travellers, calls) = crossed?;
-        Ok(Peak { usage: self.since(&start)?, staleness_ms, travellers, calls })
+        let (calls, staleness_ms) = tokio::join!(plan.send(), self.watch());
+        Ok(Peak { usage: self.since(&start)?, staleness_ms, travellers, calls: calls? })
     }
 
     pub async fn changes(&self, supply: &Supply) -> Result<Changes, BenchError> {
@@ -174,25 +175,38 @@ fn progress(port: &Followed) -> (u64, u64) {
     (positions.sum(), port.rows - port.station_rows)
 }
 
-/// Sends each party when its first traveller is due. Returns the number of travellers, and how the calls went.
-async fn cross<'a>(
-    parties: &mut impl Iterator<Item = (&'a Client, v1::InspectRequest)>,
-    per_second: u32,
-    time: Duration,
-) -> Result<(u32, Vec<Calls>), BenchError> {
-    let (mut travellers, mut planned) = (0_u32, Vec::new());
-    loop {
-        let after = Duration::from_secs(travellers.into()) / per_second;
-        if after >= time {
-            break;
+/// Parties of travellers, each with its lane and the time at which its first traveller is due.
+pub struct Plan {
+    pub travellers: u32,
+    parties: Vec<(Duration, (Client, v1::InspectRequest))>,
+}
+
+impl Plan {
+    /// Takes the parties that fill a time at a rate of travellers.
+    pub fn of<'a>(
+        parties: &mut impl Iterator<Item = (&'a Client, v1::InspectRequest)>,
+        per_second: u32,
+        time: Duration,
+    ) -> Self {
+        let (mut travellers, mut planned) = (0_u32, Vec::new());
+        loop {
+            let after = Duration::from_secs(travellers.into()) / per_second;
+            if after >= time {
+                break;
+            }
+            let Some((lane, call)) = parties.next() else { break };
+            travellers += call.travellers.len().max(1) as u32;
+            planned.push((after, (lane.clone(), call)));
         }
-        let Some((lane, call)) = parties.next() else { break };
-        travellers += call.travellers.len().max(1) as u32;
-        planned.push((after, (lane.clone(), call)));
+        Self { travellers, parties: planned }
     }
-    let (mut schedule, mut tasks) = (when_due(planned), JoinSet::new());
-    while let Some((due, (lane, call))) = schedule.recv().await {
-        tasks.spawn(inspect(lane, due, call));
+
+    /// Sends each party when it is due, counted from now, and returns how the calls went.
+    pub async fn send(self) -> Result<Vec<Calls>, BenchError> {
+        let (mut schedule, mut tasks) = (when_due(self.parties), JoinSet::new());
+        while let Some((due, (lane, call))) = schedule.recv().await {
+            tasks.spawn(inspect(lane, due, call));
+        }
+        tallies(tasks).await
     }
-    Ok((travellers, tallies(tasks).await?))
 }

@@ -25,30 +25,42 @@ struct Message {
     body: Vec<u8>,
 }
 
+#[derive(Serialize, Deserialize)]
+enum Reply {
+    Served(Message),
+    Denied(SeenIndexes),
+}
+
 /// What a core node replied to a check.
 #[doc(hidden)]
-pub struct CoreReply {
-    pub body: Vec<u8>,
-    /// Set if the answer rests on changes that the port's mirrors have yet to receive.
-    pub lacked: Option<SeenIndexes>,
+pub enum CoreReply {
+    Served {
+        body: Vec<u8>,
+        /// Set if the answer rests on changes that the port's mirrors have yet to receive.
+        lacked: Option<SeenIndexes>,
+    },
+    /// It denied the caller access, with a directory that was this far.
+    Denied(SeenIndexes),
 }
 
 impl Groups {
-    /// Sends an encoded check to a core node. None if that node refuses the request itself, and an error if it cannot
-    /// serve it.
+    /// Sends an encoded check to a core node. Fails if that node cannot serve it.
     #[doc(hidden)]
     pub async fn relay_check(
         &self,
         core: &CoreNode,
         check: Vec<u8>,
         deadline: Duration,
-    ) -> Result<Option<CoreReply>, GroupError> {
+    ) -> Result<CoreReply, GroupError> {
         let (id, directory) = (GroupId::Directory, self.get(GroupId::Directory)?);
         let body = encode(id, &Message { seen: self.seen_indexes(), body: check })?;
         let is_bulk = body.len() > PIPED_BYTES_MAX;
         let call = Call { name: LANE_CHECK, body: body.into(), is_bulk, hedge_after: deadline, deadline };
-        let reply: Option<Message> = directory.hedged(vec![core.peer.clone()], call, &|it| decode(id, it)).await?;
-        Ok(reply.map(|Message { seen, body }| CoreReply { body, lacked: self.adopt_indexes(seen) }))
+        let reply: Reply = directory.hedged(vec![core.peer.clone()], call, &|it| decode(id, it)).await?;
+        Ok(match reply {
+            Reply::Served(Message { seen, body }) => CoreReply::Served { body, lacked: self.adopt_indexes(seen) },
+            Reply::Denied(seen) => CoreReply::Denied(seen),
+        })
     }
 
     pub(crate) async fn answer_lane_check(&self, from: NodeId, request: &[u8]) -> Result<Vec<u8>, GroupError> {
@@ -61,7 +73,11 @@ impl Groups {
         }
         let host = directory.host()?;
         let answer = host.answer_lane_check(from, body).await.map_err(|reason| directory.unavailable(reason))?;
-        let reply = encode(id, &answer.map(|body| Message { seen: self.seen_indexes(), body }))?;
+        let reply = match answer {
+            Some(body) => Reply::Served(Message { seen: self.seen_indexes(), body }),
+            None => Reply::Denied(self.seen_of_directory()),
+        };
+        let reply = encode(id, &reply)?;
         // A larger message would end the stream, with the other calls on it.
         (reply.len() <= MESSAGE_BYTES_MAX)
             .then_some(reply)

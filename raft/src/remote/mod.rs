@@ -138,7 +138,7 @@ pub trait Host: Send + Sync {
     fn store_decision_copies(&self, _from: NodeId, _copies: DecisionCopies) -> BoxFuture<'_, CopyOutcome> {
         Box::pin(async { CopyOutcome::OtherPort })
     }
-    /// Answers an encoded check that a port relays, or says why it cannot. None if it refuses the request itself.
+    /// Answers an encoded check that a port relays, or says why it cannot. None if it denies the caller access.
     #[doc(hidden)]
     fn answer_lane_check(&self, _from: NodeId, _check: Vec<u8>) -> BoxFuture<'_, Result<Option<Vec<u8>>, String>> {
         Box::pin(async { Err("this host serves no lanes".to_string()) })

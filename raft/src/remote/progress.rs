@@ -47,6 +47,10 @@ impl Groups {
         SeenIndexes(read.map(Group::seen_indexes).collect())
     }
 
+    pub(super) fn seen_of_directory(&self) -> SeenIndexes {
+        SeenIndexes(self.get(GroupId::Directory).into_iter().map(Group::seen_indexes).collect())
+    }
+
     /// Makes this node's queries include the records that a core node has seen. Returns the indexes of the watch sets
     /// that this node has yet to receive, if any.
     pub(super) fn adopt_indexes(&self, SeenIndexes(mut all): SeenIndexes) -> Option<SeenIndexes> {

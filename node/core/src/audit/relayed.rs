@@ -28,6 +28,15 @@ pub(crate) struct Relayed<N> {
     pub lacked: Option<SeenIndexes>,
 }
 
+/// What became of a check at a core node.
+pub(crate) enum Outcome<N> {
+    Answered(Box<Relayed<N>>),
+    /// The request is not valid, whoever sends it.
+    Rejected,
+    /// The caller was denied access, by a directory that was this far.
+    Denied(SeenIndexes),
+}
+
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RelayError {
     #[error(transparent)]
@@ -40,19 +49,30 @@ pub(crate) enum RelayError {
 
 /// Encodes a core node's reply.
 pub(crate) fn reply<N: Serialize>(answer: Released<InspectResponse>, notes: N) -> Result<Vec<u8>, CodecError> {
-    codec::bytes_of(&Reply { answer: answer.into_encoded(|body| body.encode_to_vec()), notes })
+    codec::bytes_of(&Some(Reply { answer: answer.into_encoded(|body| body.encode_to_vec()), notes }))
 }
 
-/// Sends an encoded check to a core node. None if that node refuses the request.
+/// Encodes a core node's reply to a request that is not valid.
+pub(crate) fn rejection() -> Result<Vec<u8>, CodecError> {
+    codec::bytes_of(&None::<Reply<()>>)
+}
+
+/// Sends an encoded check to a core node.
 pub(crate) async fn ask<N: DeserializeOwned>(
     groups: &Groups,
     core: &CoreNode,
     check: Vec<u8>,
     deadline: Duration,
-) -> Result<Option<Relayed<N>>, RelayError> {
-    let Some(CoreReply { body, lacked }) = groups.relay_check(core, check, deadline).await? else { return Ok(None) };
-    let Reply { answer, notes } = codec::payload::<Reply<N>>(&body)?;
-    Ok(Some(Relayed { answer: Released::relayed(answer).ok_or(RelayError::Unaudited)?, notes, lacked }))
+) -> Result<Outcome<N>, RelayError> {
+    let (body, lacked) = match groups.relay_check(core, check, deadline).await? {
+        CoreReply::Served { body, lacked } => (body, lacked),
+        CoreReply::Denied(directory) => return Ok(Outcome::Denied(directory)),
+    };
+    let Some(Reply { answer, notes }) = codec::payload::<Option<Reply<N>>>(&body)? else {
+        return Ok(Outcome::Rejected);
+    };
+    let answer = Released::relayed(answer).ok_or(RelayError::Unaudited)?;
+    Ok(Outcome::Answered(Box::new(Relayed { answer, notes, lacked })))
 }
 
 #[cfg(test)]

@@ -38,11 +38,16 @@ impl AwaitedChanges {
     pub(super) async fn catch_up(&self, groups: &Groups, admitted: &Admitted, encounter: RequestId) -> bool {
         let awaited = self.lock().get(&encounter).cloned();
         let Some(indexes) = awaited else { return true };
-        let wait = match admitted.on_island {
-            true => Duration::ZERO,
-            false => (groups.round_trip_to_core() * 2 + FETCH_TIME).min(admitted.left().unwrap_or_default() / 2),
-        };
-        let _parked = admitted.park();
-        Box::pin(groups.catch_up_with(&indexes, wait)).await
+        fetch_changes(groups, admitted, &indexes).await
     }
+}
+
+/// Waits briefly until this node's mirrors are as far as a core node's copies were. Returns whether they are.
+pub(super) async fn fetch_changes(groups: &Groups, admitted: &Admitted, indexes: &SeenIndexes) -> bool {
+    let wait = match admitted.on_island {
+        true => Duration::ZERO,
+        false => (groups.round_trip_to_core() * 2 + FETCH_TIME).min(admitted.left().unwrap_or_default() / 2),
+    };
+    let _parked = admitted.park();
+    Box::pin(groups.catch_up_with(indexes, wait)).await
 }

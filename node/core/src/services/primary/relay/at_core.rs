@@ -18,6 +18,10 @@ use crate::audit::{is_in_reach, relayed};
 use crate::runtime::error::ApiError;
 use crate::services::primary::INSPECT;
 
+/// How far this node's time may be from the time at which the port sent a call. The answer takes its date and its
+/// encounter's id from this node, and the port measures the age of the advice from that id.
+const TIME_APART_MAX_MS: u64 = 10_000;
+
 /// Why a core node cannot answer a port's check.
 #[derive(Debug, thiserror::Error)]
 pub enum Unserved {
@@ -25,6 +29,8 @@ pub enum Unserved {
     Malformed,
     #[error("only one of the two nodes authenticates its callers")]
     OtherGate,
+    #[error("the two nodes disagree about the time")]
+    OtherTime,
     #[error("this node cannot read every group")]
     Unready,
     #[error("this node no longer remembers the check")]
@@ -38,7 +44,7 @@ pub enum Unserved {
 }
 
 impl LaneRelay {
-    /// Answers a port's encoded call. None if the request is refused.
+    /// Answers a port's encoded call. None if its caller is denied access.
     pub async fn answer(self: Arc<Self>, port: NodeId, call: Vec<u8>) -> Result<Option<Vec<u8>>, Unserved> {
         let tasks = self.requests.keepers.clone();
         let answering: BoxFuture<'static, _> = Box::pin(async move { self.reply_to(port, &call).await });
@@ -51,6 +57,9 @@ impl LaneRelay {
         if call.is_gated != self.is_gated() {
             return Err(Unserved::OtherGate);
         }
+        if self.requests.gate.now().0.abs_diff(call.sent.0) > TIME_APART_MAX_MS {
+            return Err(Unserved::OtherTime);
+        }
         if !self.can_answer_in_full() {
             return Err(Unserved::Unready);
         }
@@ -58,6 +67,7 @@ impl LaneRelay {
         let request = call.into_request(port).ok_or(Unserved::Malformed)?;
         let answer = match timeout(left, self.admit_and_run(request, left)).await.unwrap_or(Err(ApiError::Deadline)) {
             Ok(answer) => answer,
+            Err(ApiError::Invalid(_) | ApiError::Refused(_)) => return Ok(Some(relayed::rejection()?)),
             Err(error) if error.is_refusal() => return Ok(None),
             Err(error) => return Err(Unserved::Failed(error.code())),
         };

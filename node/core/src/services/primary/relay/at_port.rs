@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use model::base::codec;
-use model::base::ids::RequestId;
+use model::base::ids::{GroupId, RequestId};
 use model::screening::verdict::State;
 use proto::rpc::Bytes;
 use proto::transport::BoxFuture;
 use proto::v1 as message;
-use raft::remote::CoreNode;
+use raft::error::GroupError;
+use raft::remote::{CoreNode, SeenIndexes};
 use tokio::time::timeout;
 use tonic::Request;
 use tonic::body::Body;
@@ -18,10 +19,11 @@ use tonic::codegen::http;
 use super::call::{Check, LaneCall, Method};
 use super::notes::Notes;
 use super::{Answer, LaneRelay};
-use crate::audit::relayed::{self, Relayed};
+use crate::audit::relayed::{self, Outcome, Relayed};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::primary::INSPECT;
+use crate::services::primary::awaited::fetch_changes;
 use crate::services::requests::wire::{self, Encoded, Handled, Server};
 use crate::services::requests::{Call, Requests};
 use crate::services::shards::reach::LANE_WAIT;
@@ -37,6 +39,30 @@ const CORE_TIME_MIN: Duration = Duration::from_millis(100);
 struct Addressed {
     core: CoreNode,
     call: LaneCall,
+}
+
+/// A core node denied the caller access, with a directory that was this far.
+struct Denied(SeenIndexes);
+
+/// The error for a denial that this node cannot confirm or overrule.
+fn denied_at_core() -> ApiError {
+    let reason = "a core node denied access, and this node may lack the change that caused it; try again".into();
+    GroupError::Unavailable { group: GroupId::Directory, reason }.into()
+}
+
+/// What decides whether a core node knows as much of a traveller's history as this port.
+#[derive(Clone, Copy)]
+struct History {
+    hears_all_records: bool,
+    decisions_spooled: u64,
+}
+
+impl History {
+    /// While a group is down, a check includes the decisions in this port's spools, which no core node has. The port may
+    /// learn of the outage only during the check.
+    fn is_all_at_core(self) -> bool {
+        self.hears_all_records && self.decisions_spooled == 0
+    }
 }
 
 /// How long the port waits for the core node alone. None if the time left is too short to relay.
@@ -99,8 +125,9 @@ impl LaneRelay {
         // A wait for partners within the call could not be told from a core node that hangs.
         let awaits_partners =
             || !admitted.follows_partners() && !self.inspector.checks.partners.consultations.partner_names().is_empty();
-        // While a group is down, a check includes the decisions in this port's spools, which no core node has.
-        !admitted.on_island && self.hears_all_records() && !awaits_partners()
+        let decisions_spooled = self.requests.island.as_ref().map_or(0, |island| island.decisions_spooled());
+        let history = History { hears_all_records: self.hears_all_records(), decisions_spooled };
+        !admitted.on_island && history.is_all_at_core() && !awaits_partners()
     }
 
     fn relay_or_run<'a>(
@@ -119,12 +146,18 @@ impl LaneRelay {
             let in_time = timeout(wait, &mut of_core).await;
             drop(parked);
             let answer = match in_time {
-                Ok(Some(answer)) => answer,
+                Ok(Some(Ok(answer))) => answer,
+                Ok(Some(Err(denied))) => {
+                    Box::pin(self.authorise_again(admitted, denied)).await?;
+                    return own.await;
+                }
                 Ok(None) => return own.await,
                 Err(_) => {
                     tracing::debug!("a core node is late with a relayed check");
                     self.groups.pass_over(&core);
-                    first_answer(of_core, own).await?
+                    let own: BoxFuture<'_, Result<Result<Answer, Denied>, ApiError>> =
+                        Box::pin(async move { own.await.map(Ok) });
+                    first_answer(of_core, own).await?.map_err(|_| denied_at_core())?
                 }
             };
             self.await_findings(admitted, answer.body()).await;
@@ -132,20 +165,35 @@ impl LaneRelay {
         })
     }
 
-    /// The core node's answer, once this node remembers the check as its own.
-    async fn ask(&self, core: &CoreNode, mut call: LaneCall, left: Duration) -> Option<Answer> {
+    /// Repeats the access decision with every revocation that the core node had. The caller may still pass, because the
+    /// nodes' settings can differ.
+    async fn authorise_again(&self, admitted: &Admitted, Denied(directory): Denied) -> Result<(), ApiError> {
+        if !fetch_changes(&self.groups, admitted, &directory).await {
+            return Err(denied_at_core());
+        }
+        let mut again = admitted.clone();
+        self.requests.gate.authorise(&mut again, INSPECT.need).await
+    }
+
+    /// The core node's answer, once this node remembers the check as its own. None if the port must serve the request.
+    async fn ask(&self, core: &CoreNode, mut call: LaneCall, left: Duration) -> Option<Result<Answer, Denied>> {
         call.left = left.saturating_sub(core.round_trip);
+        call.sent = self.requests.gate.now();
         let call = codec::bytes_of(&call).ok()?;
         let reply = timeout(left, relayed::ask::<Notes>(&self.groups, core, call, left)).await.ok()?;
         let reply = reply.inspect_err(|error| {
             tracing::debug!(%error, "a core node did not answer a relayed check");
             self.groups.pass_over(core);
         });
-        let Relayed { answer, notes, lacked } = reply.ok().flatten()?;
+        let Relayed { answer, notes, lacked } = match reply.ok()? {
+            Outcome::Answered(relayed) => *relayed,
+            Outcome::Rejected => return None,
+            Outcome::Denied(directory) => return Some(Err(Denied(directory))),
+        };
         if let Some(indexes) = lacked {
             self.inspector.awaited.remember(notes.encounter, indexes);
         }
-        self.adopt_notes(notes).map(|()| answer)
+        self.adopt_notes(notes).map(|()| Ok(answer))
     }
 
     /// Holds back an answer other than GO until the mirrors have the lookouts that it may rest on, so that a referral
@@ -173,6 +221,13 @@ mod tests {
         {
             assert_eq!(patience(ms(left), ms(round_trip)), waited.map(ms), "{left} ms left, {round_trip} ms away");
         }
+    }
+
+    #[test]
+    fn a_port_with_a_decision_in_its_spools_answers_by_itself() {
+        let relays =
+            |(hears_all_records, decisions_spooled)| History { hears_all_records, decisions_spooled }.is_all_at_core();
+        assert_eq!([(true, 0), (true, 1), (false, 0)].map(relays), [true, false, false]);
     }
 
     #[tokio::test]

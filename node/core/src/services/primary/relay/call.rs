@@ -78,6 +78,8 @@ pub(super) struct LaneCall {
     pub is_gated: bool,
     /// The time that the core node has.
     pub left: Duration,
+    /// The port's time when it sent the call.
+    pub sent: UnixMillis,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -106,6 +108,7 @@ impl LaneCall {
             }),
             is_gated,
             left: Duration::ZERO,
+            sent: UnixMillis(0),
         }
     }
 

@@ -26,6 +26,7 @@ mod purges;
 mod record_index;
 mod redress;
 mod relay;
+mod relay_faults;
 pub mod retention;
 mod secondary;
 mod stays;

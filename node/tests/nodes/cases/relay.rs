@@ -37,7 +37,7 @@ pub(super) fn port_relaying_from(round_trip: Duration) -> Cluster {
 }
 
 /// An answer's event, and whether the audit log reproduces the answer.
-fn shown(auditor: &User, answer: &Value) -> Result<Value, String> {
+pub(super) fn shown(auditor: &User, answer: &Value) -> Result<Value, String> {
     auditor.try_call("Audit/Shown", json!({"receipt": answer["audit"]["receipt"], "group": answer["audit"]["group"]}))
 }
 
@@ -54,18 +54,18 @@ pub(super) fn relayed(auditor: &User, check: impl Fn() -> Result<Value, String>)
     })
 }
 
-fn party(travellers: &[&Value]) -> Value {
+pub(super) fn party(travellers: &[&Value]) -> Value {
     json!({"lane": "1", "travellers": travellers})
 }
 
-fn peer_calls(cluster: &Cluster, call: &str) -> u64 {
+pub(super) fn peer_calls(cluster: &Cluster, call: &str) -> u64 {
     let (metrics, series) =
         (cluster.node(cluster.serving(1)).metrics().unwrap(), format!("portcullis_peer_calls_total{{call=\"{call}\""));
     let lines = metrics.lines().filter(|line| line.starts_with(&series));
     lines.map(|line| line.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum()
 }
 
-fn core_channel(cluster: &Cluster) -> Channel {
+pub(super) fn core_channel(cluster: &Cluster) -> Channel {
     let core = Channel::from_shared(format!("http://{}", cluster.address(1))).unwrap();
     cluster.run(1, async |_| core.connect().await.unwrap())
 }
@@ -102,6 +102,36 @@ fn a_relayed_check_is_one_call_and_gives_each_caller_the_answer_of_a_core_node()
     relayed(&ann, || cluster.call_json(portal.clone(), &ann.1, "Primary/Inspect", party(&[&citizen])));
     let refusal = cluster.call_json(core_channel(&cluster), &ann.1, "Primary/Inspect", party(&[])).unwrap_err();
     assert_eq!(ann.try_call("Primary/Inspect", party(&[])), Err(refusal));
+}
+
+#[test]
+fn a_relayed_check_is_one_call_with_nine_groups_and_their_pointers() {
+    let mut cluster = Cluster::with_groups(9, Default::default(), 8);
+    cluster.options.relays_from = Duration::ZERO;
+    let cluster = cluster.behind_a_port();
+    cluster.wait_for_all_groups();
+    let groups = cluster.node(1).groups();
+    eventually(|| {
+        let routing = groups.routing().ok()?;
+        (groups.covered_by_pointers(&routing, 0, Duration::from_secs(4)).len() == 9).then_some(())
+    });
+    let ann = User::of(&cluster, "ann", "CBP");
+    let (refused, wanted) = (national("Zoe Marchand", "FRA"), national("Ivo Brandt", "MEX"));
+    ann.lookout("Ivo Brandt", "refer", "1");
+    ann.dispose(json!({"traveller": refused, "disposition": "refused"}));
+    let request = party(&[&refused, &wanted]);
+    let answer = eventually(|| {
+        let answer = relayed(&ann, || ann.try_call("Primary/Inspect", request.clone()));
+        (answer["travellers"][0]["crossings"].as_array()?.len() == 1).then_some(answer)
+    });
+    assert_eq!(answer["advice"], "refer");
+    let calls = || ["lane-check", "query", "propose"].map(|call| peer_calls(&cluster, call));
+    // The port's background work makes calls too.
+    eventually(|| {
+        let [checks, queries, proposals] = calls();
+        ann.call("Primary/Inspect", request.clone());
+        (calls() == [checks + 1, queries, proposals]).then_some(())
+    });
 }
 
 #[test]

@@ -19,6 +19,7 @@ impl Cluster {
     fn has_fault(&self) -> bool {
         self.nodes.iter().any(Option::is_none)
             || !self.side.borrow().is_empty()
+            || self.has_link_fault()
             || self.disks.iter().any(|disk| !*disk.open.borrow())
     }
 

@@ -45,6 +45,7 @@ mod user;
 mod wait;
 
 pub use json::POOL;
+pub use partition::LinkFault;
 pub use user::User;
 pub use wait::{eventually, poll_until, retry};
 

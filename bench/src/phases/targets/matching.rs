@@ -25,7 +25,7 @@ const CLIENTS: usize = 8;
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A request's body, and the text by which its answer names the right entry.
-struct Query {
+pub(crate) struct Query {
     body: String,
     expected: Option<String>,
 }
@@ -44,7 +44,7 @@ impl Query {
 }
 
 /// A client with one connection, which goes through all queries from its own starting offset.
-struct Caller {
+pub(crate) struct Caller {
     agent: ureq::Agent,
     yente: Yente,
     queries: Arc<Vec<Query>>,
@@ -61,7 +61,7 @@ struct Count {
 }
 
 impl Caller {
-    fn new(yente: &Yente, queries: &Arc<Vec<Query>>, number: usize) -> Self {
+    pub(crate) fn new(yente: &Yente, queries: &Arc<Vec<Query>>, number: usize) -> Self {
         let config = ureq::Agent::config_builder()
             .proxy(None)
             .max_redirects(0)
@@ -72,7 +72,7 @@ impl Caller {
         Self { agent: ureq::Agent::from(config), yente: yente.clone(), queries: queries.clone(), next }
     }
 
-    fn post(&self, body: &str) -> Result<String, String> {
+    pub(crate) fn post(&self, body: &str) -> Result<String, String> {
         let request = self.agent.post(format!("{}/match/default", self.yente.url));
         let request = request.header("authorization", format!("ApiKey {}", self.yente.api_key));
         let response = request.content_type("application/json").send(body).map_err(|error| error.to_string())?;

@@ -12,7 +12,7 @@ mod goals;
 mod groups;
 mod inspections;
 mod lists;
-mod matching;
+pub(crate) mod matching;
 mod ports;
 mod saved;
 mod users;

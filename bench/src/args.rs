@@ -11,6 +11,7 @@ use crate::names::Names;
 use crate::phases::national::NationalFlags;
 use crate::phases::scale::ScaleFlags;
 use crate::phases::targets::TargetFlags;
+use crate::phases::timing::TimingFlags;
 use crate::phases::users::UserFlags;
 
 const HELP: &str = "\
@@ -42,7 +43,7 @@ pub enum Phase {
     Linearizable,
     /// New lookouts, durable on a quorum when acknowledged.
     Write,
-    /// Whether the latency of a subject query tells a hidden name from an absent one.
+    /// Whether the latency of a screen, /match or an inspection tells hidden records from absent ones; exit code 1 if so.
     Timing,
     /// Inspections of each passport without and with its chip, in turn.
     Chips,
@@ -182,6 +183,8 @@ pub struct Args {
     pub scale: ScaleFlags,
     #[command(flatten)]
     pub national: NationalFlags,
+    #[command(flatten)]
+    pub timing: TimingFlags,
 }
 
 impl Args {

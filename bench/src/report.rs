@@ -67,13 +67,14 @@ impl Report {
         }
     }
 
-    /// Calls that did not succeed, and rows that an import rejected.
+    /// Calls that did not succeed, rows that an import rejected, and rows of the timing test that failed.
     pub fn errors(&self) -> u64 {
         let load: u64 = self.load.iter().map(|load| load.errors).sum();
         let rejected: u64 = self.import.iter().map(|import| import.summary.rejected).sum();
         load + self.purge.iter().map(|span| span.errors).sum::<u64>()
             + self.manifest.iter().map(|load| load.errors).sum::<u64>()
             + rejected
+            + self.timing.as_ref().map_or(0, Timing::errors)
             + self.chips.iter().map(|it| it.errors).sum::<u64>()
             + self.entry_rules.iter().map(|it| it.errors()).sum::<u64>()
             + self.self_test.iter().map(|it| it.errors()).sum::<u64>()

@@ -256,9 +256,8 @@ impl Run<'_> {
     }
 
     async fn timing(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("timing").await?;
         let list = self.list(config)?;
-        let measured = timing::measure(&cluster, &list, &self.supply, self.args).await?;
+        let measured = timing::measure(&self.program, &self.dir, &list, &self.supply, self.args).await?;
         self.output.text(&timing::to_text(&measured))?;
         self.report.timing = Some(measured);
         Ok(())

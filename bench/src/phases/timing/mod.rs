@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::args::Args;
 use crate::clients::client_within;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Mode};
 use crate::error::BenchError;
 use crate::output::{figure, measuring, note, table};
 use crate::phases::import;
@@ -41,9 +41,27 @@ pub struct Timing {
     pub signed_rank_z: f64,
 }
 
+impl Timing {
+    /// 1 if the difference is significant.
+    pub fn errors(&self) -> u64 {
+        u64::from(self.signed_rank_z.abs() > 1.96)
+    }
+}
+
+/// The flags of the phase.
+#[derive(Debug, clap::Args)]
+pub struct TimingFlags {}
+
 /// Measures on a separate cluster. Only subject queries are measured, since a lane does not hide that someone is
 /// listed.
-pub async fn measure(cluster: &Cluster, list: &Path, supply: &Supply, args: &Args) -> Result<Timing, BenchError> {
+pub async fn measure(
+    program: &Path,
+    dir: &Path,
+    list: &Path,
+    supply: &Supply,
+    args: &Args,
+) -> Result<Timing, BenchError> {
+    let cluster = &Cluster::start(program, &dir.join("timing"), crate::run::RECORDS_GROUPS, Mode::Portal).await?;
     let (warm_up, time) = args.times();
     import::times(cluster, "list", "csv", list, &["first time"]).await?;
     note(format!("making {NAMES} lookouts of level 4"));

@@ -17,7 +17,7 @@ use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
 use crate::output::{figure, measuring, table};
-use crate::settle::settle;
+use crate::settle::{rest, settle};
 
 const LANES: usize = 6;
 /// The age of the expired crossings: twenty years, which exceeds the retention term for permanent residents.
@@ -31,17 +31,38 @@ const COMPACTION: Duration = Duration::from_secs(60);
 #[derive(Debug, Serialize)]
 pub struct Span {
     name: &'static str,
-    seconds: f64,
+    pub seconds: f64,
     purged: u64,
     inspections: u64,
     /// Measured from each inspection's scheduled time.
-    latency_ms: Latency,
+    pub latency_ms: Latency,
     /// Failed inspections, and records that were due and not purged.
     pub errors: u64,
 }
 
 /// Measures before, during and after a purge.
 pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<Span>, BenchError> {
+    let (mut work, rate) = (prepare(cluster, dir, args).await?, args.rate);
+    span("warm-up", &mut work, rate, wait(Duration::from_secs(args.warm_up))).await?;
+    let before = span("before", &mut work, rate, wait(Duration::from_secs(args.seconds))).await?;
+    let during = purge(cluster, &mut work, args).await?;
+    Ok(vec![before, during, span("after, with compaction", &mut work, rate, wait(COMPACTION)).await?])
+}
+
+/// Measures only during the purge.
+pub async fn measure_during(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Span, BenchError> {
+    let mut work = prepare(cluster, dir, args).await?;
+    rest(cluster).await?;
+    span("warm-up", &mut work, args.rate, wait(Duration::from_secs(args.warm_up))).await?;
+    purge(cluster, &mut work, args).await
+}
+
+/// Loads the crossings, and returns an endless series of their travellers' inspections, each with its lane.
+async fn prepare(
+    cluster: &Cluster,
+    dir: &Path,
+    args: &Args,
+) -> Result<impl Iterator<Item = (Client, v1::InspectRequest)> + use<>, BenchError> {
     let border = Border::new(BorderConfig { seed: args.seed, people: args.expired as usize, days: 1 });
     let file = dir.join("purge.ndjson");
     load(cluster, &file, "import --format ndjson", "lookouts", border.lookouts()).await?;
@@ -58,21 +79,27 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<S
     settle(cluster).await?;
 
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
-    let mut work = lanes.into_iter().cycle().zip(calls.into_iter().map(inspect_request).cycle());
-    let rest = async |time| {
-        sleep(time).await;
-        Ok(0)
-    };
-    let purge = async {
+    Ok(lanes.into_iter().cycle().zip(calls.into_iter().map(inspect_request).cycle()))
+}
+
+/// An activity that purges nothing.
+async fn wait(time: Duration) -> Result<u64, BenchError> {
+    sleep(time).await;
+    Ok(0)
+}
+
+async fn purge(
+    cluster: &Cluster,
+    work: &mut impl Iterator<Item = (Client, v1::InspectRequest)>,
+    args: &Args,
+) -> Result<Span, BenchError> {
+    let command = async {
         let certificate: Value = cluster.run(&["retention", "purge", "--yes", "--reason", "benchmark"]).await?;
         Ok(certificate["counts"][0]["records"].as_u64().unwrap_or(0))
     };
-    let rate = args.rate;
-    span("warm-up", &mut work, rate, rest(Duration::from_secs(args.warm_up))).await?;
-    let before = span("before", &mut work, rate, rest(Duration::from_secs(args.seconds))).await?;
-    let mut during = span("purge", &mut work, rate, purge).await?;
+    let mut during = span("purge", work, args.rate, command).await?;
     during.errors += during.purged.abs_diff(args.expired.into());
-    Ok(vec![before, during, span("after, with compaction", &mut work, rate, rest(COMPACTION)).await?])
+    Ok(during)
 }
 
 async fn span(

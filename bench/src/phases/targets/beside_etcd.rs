@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::etcd::{Beside, Comparison, Work};
+use super::etcd::{Beside, Comparison, Transport, Work};
 use super::figures::Quantity::{ClientCpuMs, EtcdCpuMs, EtcdPerSecond, NodeCpuMs, P99Ms, PerSecond, Refused};
 use super::{Build, CLIENTS, Row};
 use crate::error::BenchError;
@@ -10,13 +10,22 @@ use crate::prepared::Recipe;
 use crate::settle::rest_after_writes;
 use crate::work::Supply;
 
-pub(super) async fn measure(build: &mut Build<'_>, supply: &Arc<Supply>) -> Result<(), BenchError> {
+/// Each transport gets a new cluster of ours, so that only one etcd runs at a time and both meet the same data.
+pub(super) async fn measure(
+    build: &mut Build<'_>,
+    supply: &Arc<Supply>,
+    transport: Transport,
+) -> Result<(), BenchError> {
     // The measured writes grow the cluster, so it is never kept for a later run.
     let cluster = build.store.start(&Recipe::new("etcd", "")).await?;
     let dir = cluster.dir().join("etcd");
-    let comparison = Comparison::start(&cluster, &build.args.etcd, &dir, supply, CLIENTS).await?;
+    let comparison = Comparison::start(&cluster, &build.args.etcd, &dir, transport, supply, CLIENTS).await?;
     rest_after_writes(&cluster).await?;
-    for (row, work, name) in [(Row::Reads, Work::Read, "read"), (Row::Writes, Work::Write, "write")] {
+    let [read, write] = match transport {
+        Transport::Plain => ["read", "write"],
+        Transport::Tls => ["read-tls", "write-tls"],
+    };
+    for (row, work, name) in [(Row::Reads, Work::Read, read), (Row::Writes, Work::Write, write)] {
         if !build.wants(&[row]) {
             continue;
         }

@@ -1,24 +1,27 @@
 //! Runs the same writes and linearizable single-record reads on this cluster and on three etcd nodes in turn.
-//! etcd has its defaults: plain text, no authentication and no audit. Ours has TLS, access control, encryption, an
-//! index, and an audit event for each call.
+//! etcd has no access control and no audit, and uses plain text or mutual TLS. Ours has TLS, access control,
+//! encryption, an index, and an audit event for each call.
 
+use std::ffi::OsString;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use client::{Client, Tcp, v1};
+use client::{Client, Network, Tcp, v1};
 use futures_util::future::try_join_all;
 use hdrhistogram::Histogram;
 use kit::cpu_seconds;
+use model::base::ids::NodeId;
 use prost::Message;
 use tokio::process::{Child, Command};
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 
 use crate::args::Args;
-use crate::clients::client;
+use crate::certificates::Certificates;
+use crate::clients::{client, network};
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
@@ -65,6 +68,15 @@ struct Header {
 pub enum Work {
     Read,
     Write,
+}
+
+/// How etcd's clients and peers connect to it.
+#[derive(Clone, Copy)]
+pub enum Transport {
+    /// etcd's default.
+    Plain,
+    /// Both sides present a certificate. etcd must accept TLS 1.3, the only version that our clients offer.
+    Tls,
 }
 
 /// The results of one system.
@@ -137,24 +149,43 @@ async fn call(channel: &Channel, path: &'static str, message: impl Message + 'st
     Ok(answer.map_err(failed)?.into_inner())
 }
 
-fn connect(address: &str) -> Result<Channel, BenchError> {
-    proto::transport::channel(Arc::new(Tcp), address, None, DEADLINE).map_err(failed)
+fn connect(network: &Arc<dyn Network>, address: &str) -> Result<Channel, BenchError> {
+    proto::transport::channel(network.clone(), address, None, DEADLINE).map_err(failed)
 }
 
 /// Waits until etcd has a leader.
-async fn until_elected(addresses: &[String]) -> Result<(), BenchError> {
-    let begun = Instant::now();
+async fn until_elected(network: &Arc<dyn Network>, addresses: &[String]) -> Result<(), BenchError> {
+    let (begun, mut last_error) = (Instant::now(), None);
     for address in addresses.iter().cycle().take_while(|_| begun.elapsed() < START_MAX) {
-        match call(&connect(address)?, "/etcdserverpb.Maintenance/Status", ()).await {
+        match call(&connect(network, address)?, "/etcdserverpb.Maintenance/Status", ()).await {
             Ok(Response { header: Some(Header { member }), number }) if member == number => return Ok(()),
-            _ => tokio::time::sleep(Duration::from_millis(100)).await,
+            other => last_error = other.err(),
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    Err(last_error.unwrap_or_else(|| failed("none of its nodes leads")))
+}
+
+/// The flags with which etcd requires a certificate of its clients and of its peers.
+fn tls_flags(files: &channel::Files) -> Vec<OsString> {
+    let mut flags = Vec::new();
+    for side in ["", "peer-"] {
+        flags.push(OsString::from(format!("--{side}client-cert-auth")));
+        for (flag, path) in [("cert", &files.certificate), ("key", &files.key), ("trusted-ca", &files.authorities)] {
+            flags.extend([OsString::from(format!("--{side}{flag}-file")), OsString::from(path)]);
         }
     }
-    Err(failed("none of its nodes leads"))
+    flags
 }
 
 /// Starts etcd nodes. Returns their processes, which end when dropped, and their addresses.
-fn start(program: &Path, dir: &Path, nodes: usize) -> Result<(Vec<Child>, Vec<String>), BenchError> {
+fn start(
+    program: &Path,
+    dir: &Path,
+    nodes: usize,
+    tls: Option<&channel::Files>,
+) -> Result<(Vec<Child>, Vec<String>), BenchError> {
+    let scheme = if tls.is_some() { "https" } else { "http" };
     let free =
         (0..nodes * 2).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>().map_err(failed)?;
     let mut addresses = free
@@ -162,13 +193,15 @@ fn start(program: &Path, dir: &Path, nodes: usize) -> Result<(Vec<Child>, Vec<St
         .map(|it| Ok(it.local_addr().map_err(failed)?.to_string()))
         .collect::<Result<Vec<_>, BenchError>>()?;
     let peers = addresses.split_off(nodes);
-    let members: Vec<String> = peers.iter().enumerate().map(|(name, peer)| format!("{name}=http://{peer}")).collect();
+    let members: Vec<String> =
+        peers.iter().enumerate().map(|(name, peer)| format!("{name}={scheme}://{peer}")).collect();
     let node = |name: usize| {
-        let (client_url, peer) = (format!("http://{}", addresses[name]), format!("http://{}", peers[name]));
+        let (client_url, peer) = (format!("{scheme}://{}", addresses[name]), format!("{scheme}://{}", peers[name]));
         let mut command = Command::new(program);
         command.args(["--name", &name.to_string(), "--initial-cluster", &members.join(",")]);
         command.args(["--listen-client-urls", &client_url, "--advertise-client-urls", &client_url]);
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
+        command.args(tls.map(tls_flags).unwrap_or_default());
         command.arg("--data-dir").arg(dir.join(name.to_string())).stderr(Stdio::null()).kill_on_drop(true);
         command
             .spawn()
@@ -268,14 +301,24 @@ impl<'a> Comparison<'a> {
         cluster: &'a Cluster,
         program: &Path,
         dir: &Path,
+        transport: Transport,
         supply: &'a Arc<Supply>,
         max_clients: u16,
     ) -> Result<Self, BenchError> {
         let max_clients = usize::from(max_clients);
-        let (nodes, addresses) = start(program, dir, cluster.nodes().len())?;
-        until_elected(&addresses).await?;
+        // etcd's nodes and clients share one certificate from our cluster's authority.
+        let tls = match transport {
+            Transport::Plain => None,
+            Transport::Tls => Some(Certificates::of(cluster)?.node(NodeId(1))?),
+        };
+        let to_etcd: Arc<dyn Network> = match &tls {
+            Some(files) => network(files.clone())?,
+            None => Arc::new(Tcp),
+        };
+        let (nodes, addresses) = start(program, dir, cluster.nodes().len(), tls.as_ref())?;
+        until_elected(&to_etcd, &addresses).await?;
         let connections =
-            addresses.iter().cycle().take(max_clients).map(|address| connect(address).map(Connection::Etcd));
+            addresses.iter().cycle().take(max_clients).map(|address| connect(&to_etcd, address).map(Connection::Etcd));
         let connections = connections.collect::<Result<_, BenchError>>()?;
         let etcd = Contender::ready(connections, nodes.iter().filter_map(Child::id).collect(), supply).await?;
         let connections = (0..max_clients).map(|number| client(cluster, number).map(Connection::Ours));
@@ -303,5 +346,19 @@ impl<'a> Comparison<'a> {
         let etcd = Side::of(turn(etcd, Some("-etcd")).await?, turn(etcd, Some("-etcd-again")).await?);
         let ours = Side::of(first, turn(ours, Some("-again")).await?);
         Ok(Beside { ours, refused: Sample::of(cluster).await?.sum(REFUSED) - refused, etcd })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tls_is_mutual_for_clients_and_for_peers() {
+        let files =
+            channel::Files { certificate: "c".into(), key: "k".into(), authorities: "a".into(), revoked: Vec::new() };
+        let expected = "--client-cert-auth --cert-file c --key-file k --trusted-ca-file a \
+                        --peer-client-cert-auth --peer-cert-file c --peer-key-file k --peer-trusted-ca-file a";
+        assert_eq!(tls_flags(&files), Vec::from_iter(expected.split(' ').map(OsString::from)));
     }
 }

@@ -7,35 +7,41 @@ use crate::error::BenchError;
 
 /// The default list sizes of the screening and import rows, as in the table of targets.
 const SCREENED: [u32; 2] = [10_000, 1_000_000];
-const IMPORTED: [u32; 1] = [100_000];
-/// Larger lists are not imported a second time.
+const IMPORTED: [u32; 1] = [1_000_000];
+/// The default size of the row reimport. Larger lists are not imported a second time.
 const REIMPORT_MAX: u32 = 100_000;
 
-/// A part of the table.
+/// A measurement. Those that are not in the table get figures and no verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Row {
     /// Screens a second, and memory, at each of --sizes.
     Screens,
     /// CPU per query through the portal's /match.
     Match,
-    /// Latency of inspections at 50 a second.
+    /// Latency and node CPU of inspections at 50 a second, and the idle CPU of that cluster.
     Latency,
     /// The most inspections a second with p99 under 150 ms.
     Capacity,
-    /// Inspection latency while --active users work.
+    /// Inspection latency while --active users work. It is not in the table.
     Users,
-    /// Durable writes, beside etcd.
+    /// Durable writes, beside etcd without and with TLS.
     Writes,
-    /// Audited reads, beside etcd.
+    /// Audited reads, beside etcd without and with TLS.
     Reads,
     /// A list's import into an empty cluster, at each of --sizes.
     Import,
-    /// CPU per inspection with 24 records groups, and with 3.
+    /// CPU per inspection with 24 records groups, and with 3. It is not in the table.
     Groups,
-    /// The idle CPU that a port adds to the core nodes.
+    /// The idle CPU that a port adds to the core nodes. It is not in the table.
     Ports,
     /// The same list again, unchanged. It is not in the table.
     Reimport,
+    /// Latency of the portal's /match for one client, on the list of --ofac.
+    Ofac,
+    /// Latency of inspections at 50 a second, for officers who may see only their own agency's crossings.
+    Partial,
+    /// A purge of --expired crossings among --kept others, beside --rate inspections a second.
+    Purge,
 }
 
 impl Row {
@@ -49,9 +55,10 @@ impl Row {
 pub struct TargetFlags {
     /// What to measure.
     #[arg(long, value_enum, value_delimiter = ',')]
-    #[arg(default_value = "screens,match,latency,capacity,users,writes,reads,import,groups,ports")]
+    #[arg(default_value = "ofac,match,latency,partial,screens,capacity,writes,reads,import,purge")]
     pub(super) rows: Vec<Row>,
-    /// Lengths of the list, each on a cluster of its own [default: 10000,1000000 for screens, and 100000 for imports].
+    /// Lengths of the list, each on a cluster of its own [default: 10000,1000000 for screens, 1000000 for import, and
+    /// 100000 for reimport].
     #[arg(long, value_delimiter = ',', value_name = "N,N")]
     #[arg(value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     sizes: Vec<u32>,
@@ -83,7 +90,11 @@ pub struct TargetFlags {
 
 impl TargetFlags {
     pub(super) fn sizes_of(&self, row: Row) -> Vec<u32> {
-        let usual: &[u32] = if row == Row::Screens { &SCREENED } else { &IMPORTED };
+        let usual: &[u32] = match row {
+            Row::Screens => &SCREENED,
+            Row::Reimport => &[REIMPORT_MAX],
+            _ => &IMPORTED,
+        };
         let sizes = if self.sizes.is_empty() { usual } else { &self.sizes[..] };
         sizes.iter().copied().filter(|size| row != Row::Reimport || *size <= REIMPORT_MAX).collect()
     }
@@ -104,5 +115,25 @@ impl TargetFlags {
         };
         find("portcullis-node")?;
         find("portcullis").map(Some)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+    use crate::args::Args;
+
+    #[test]
+    fn the_default_is_the_table_and_the_other_rows_can_be_chosen() {
+        use Row::*;
+        let usual = Args::parse_from(["bench"]).targets;
+        assert_eq!(usual.rows, [Ofac, Match, Latency, Partial, Screens, Capacity, Writes, Reads, Import, Purge]);
+        assert_eq!(usual.sizes_of(Screens), [10_000, 1_000_000]);
+        assert_eq!(usual.sizes_of(Import), [1_000_000]);
+        assert_eq!(usual.sizes_of(Reimport), [100_000]);
+        let others = Args::parse_from(["bench", "--rows", "users,groups,ports,reimport"]).targets;
+        assert_eq!(others.rows, [Users, Groups, Ports, Reimport]);
     }
 }

@@ -1,11 +1,9 @@
-//! The ten rows of the table of targets: what each measures, the bound that it must meet, and the target that it aims
-//! for.
+//! The rows of the table of targets: what each measures, the bound that it must meet, and the target that it aims for.
+//! Ratios are to the release fec49ebf, built the same way.
 
 use Goal::{AtLeast, AtMost, TimesAtLeast, TimesAtMost};
 
-use super::figures::Quantity::{
-    self, EtcdPerSecond, IdleCpuMs, NodeCpuMs, P50Ms, P99Ms, PerSecond, Seconds, ServerCpuMs,
-};
+use super::figures::Quantity::{self, EtcdPerSecond, IdleCpuMs, NodeCpuMs, P50Ms, PerSecond, Seconds, ServerCpuMs};
 
 /// A workload and one of its quantities.
 pub type Key = (&'static str, Quantity);
@@ -42,57 +40,109 @@ impl Goal {
     }
 }
 
-/// One figure of a row.
-pub struct Part {
+/// Where a figure of the table comes from.
+pub struct Source {
     pub key: Key,
     /// If set, the figure `key` is divided by this other figure, measured on the same build.
     pub divisor: Option<Key>,
+}
+
+/// One figure of a row.
+pub struct Part {
+    pub source: Source,
     pub required: Option<Goal>,
     pub target: Goal,
 }
 
+/// Figures that are shown beside a row, and do not affect its verdict.
+pub struct Aside {
+    pub label: &'static str,
+    pub sources: &'static [Source],
+}
+
+/// A row of the table.
+pub struct TableRow {
+    pub title: &'static str,
+    pub parts: &'static [Part],
+    pub aside: Option<Aside>,
+}
+
+const fn direct(key: Key) -> Source {
+    Source { key, divisor: None }
+}
+
+const fn share_of_etcd(work: &'static str) -> Source {
+    Source { key: (work, PerSecond), divisor: Some((work, EtcdPerSecond)) }
+}
+
 const fn plain(key: Key, required: Goal, target: Goal) -> Part {
-    Part { key, divisor: None, required: Some(required), target }
+    Part { source: direct(key), required: Some(required), target }
 }
 
-const fn beside_etcd(work: &'static str, share: f64) -> Part {
-    Part { key: (work, PerSecond), divisor: Some((work, EtcdPerSecond)), required: None, target: AtLeast(share) }
-}
+/// The target for an inspection's p50, whoever the officer is.
+const INSPECTION_P50: Goal = AtMost(2.0);
+const IDLE: Aside = Aside { label: "idle CPU ms a second", sources: &[direct(("border", IdleCpuMs))] };
+const ETCD_WITH_TLS: Aside =
+    Aside { label: "of etcd's with TLS", sources: &[share_of_etcd("write-tls"), share_of_etcd("read-tls")] };
 
-const fn by_groups(many: &'static str, few: &'static str) -> Part {
-    Part { key: (many, NodeCpuMs), divisor: Some((few, NodeCpuMs)), required: Some(AtMost(1.3)), target: AtMost(1.1) }
-}
-
-const THIRD: Goal = TimesAtMost(1.0 / 3.0);
-
-/// Each row's title and figures.
-pub const ROWS: [(&str, &[Part]); 10] = [
-    (
-        "screens a second, 64 clients, 10,000 lookouts",
-        &[plain(("screens-10000", PerSecond), TimesAtLeast(1.6), TimesAtLeast(3.0))],
-    ),
-    ("the same at a million lookouts", &[plain(("screens-1000000", PerSecond), TimesAtLeast(2.0), AtLeast(475.0))]),
-    ("CPU ms per /match query, 45,000 lookouts, 8 clients", &[plain(("match", ServerCpuMs), THIRD, TimesAtMost(0.1))]),
-    (
-        "inspection at 50 a second, ms: p50; p99",
-        &[
-            plain(("latency", P50Ms), TimesAtMost(0.75), AtMost(4.0)),
-            Part { key: ("latency", P99Ms), divisor: None, required: None, target: AtMost(15.0) },
+/// The table.
+pub const ROWS: [TableRow; 9] = [
+    TableRow {
+        title: "/match, one client, OFAC's list: p50 ms",
+        parts: &[plain(("match-ofac", P50Ms), TimesAtMost(0.2), AtMost(2.5))],
+        aside: None,
+    },
+    TableRow {
+        title: "CPU ms per /match query, 45,000 lookouts",
+        parts: &[plain(("match", ServerCpuMs), TimesAtMost(0.6), AtMost(0.75))],
+        aside: None,
+    },
+    TableRow {
+        title: "inspection at 50 a second, ms: p50; CPU",
+        parts: &[
+            plain(("latency", P50Ms), TimesAtMost(0.8), INSPECTION_P50),
+            plain(("latency", NodeCpuMs), TimesAtMost(0.8), AtMost(2.0)),
         ],
-    ),
-    (
-        "inspections a second with p99 under 150 ms",
-        &[plain(("capacity", PerSecond), TimesAtLeast(1.5), AtLeast(1_000.0))],
-    ),
-    ("3,000 active users: inspection p99, ms", &[plain(("users-3000", P99Ms), THIRD, AtMost(150.0))]),
-    ("writes; reads, as a share of etcd's", &[beside_etcd("write", 0.6), beside_etcd("read", 0.7)]),
-    ("import of 100,000 lookouts, s", &[plain(("import-100000", Seconds), TimesAtMost(0.5), AtMost(10.0))]),
-    (
-        "CPU per inspection, 24 groups against 3: core; port",
-        &[by_groups("groups-24-core", "groups-3-core"), by_groups("groups-24-port", "groups-3-port")],
-    ),
-    (
-        "idle CPU that one port adds to the core, ms a second",
-        &[plain(("each-port", IdleCpuMs), TimesAtMost(0.2), TimesAtMost(0.05))],
-    ),
+        aside: Some(IDLE),
+    },
+    TableRow {
+        title: "the same p50 for an officer who sees only some crossings",
+        parts: &[plain(("latency-partial", P50Ms), TimesAtMost(0.1), INSPECTION_P50)],
+        aside: None,
+    },
+    TableRow {
+        title: "screens a second at 10,000; at a million",
+        parts: &[
+            plain(("screens-10000", PerSecond), TimesAtLeast(1.0), AtLeast(5_000.0)),
+            plain(("screens-1000000", PerSecond), TimesAtLeast(1.0), AtLeast(2_000.0)),
+        ],
+        aside: None,
+    },
+    TableRow {
+        title: "inspections a second with p99 under 150 ms",
+        parts: &[plain(("capacity", PerSecond), TimesAtLeast(1.0), AtLeast(3_000.0))],
+        aside: None,
+    },
+    TableRow {
+        title: "writes; reads, as a share of etcd's",
+        parts: &[
+            Part { source: share_of_etcd("write"), required: Some(AtLeast(0.45)), target: AtLeast(0.7) },
+            Part { source: share_of_etcd("read"), required: Some(AtLeast(0.55)), target: AtLeast(0.8) },
+        ],
+        aside: Some(ETCD_WITH_TLS),
+    },
+    TableRow {
+        title: "import of a million lookouts, s",
+        parts: &[plain(("import-1000000", Seconds), TimesAtMost(1.0), AtMost(60.0))],
+        aside: None,
+    },
+    TableRow {
+        title: "purge of 100,000 crossings of a million, s",
+        parts: &[Part {
+            source: direct(("purge-100000-of-1000000-at-50", Seconds)),
+            required: None,
+            target: AtMost(60.0),
+        }],
+        aside: None,
+    },
 ];

@@ -8,7 +8,7 @@ use client::{Client, v1};
 use futures_util::future::join_all;
 
 use super::capacity::Search;
-use super::figures::Quantity::{Failed, NodeCpuMs, P50FromSendMs, P50Ms, P99Ms, PerSecond};
+use super::figures::Quantity::{Failed, IdleCpuMs, NodeCpuMs, P50FromSendMs, P50Ms, P99Ms, PerSecond};
 use super::{Build, CLIENTS, LONG, Row};
 use crate::args::Args;
 use crate::border::{LANES, at_rate, load_all, shuffled_calls};
@@ -19,7 +19,7 @@ use crate::output::{figure, measuring, note};
 use crate::prepared::Recipe;
 use crate::settle::{rest, rest_after_writes};
 
-const LOW_RATE: u32 = 50;
+pub(super) const LOW_RATE: u32 = 50;
 const P99_MAX_MS: f64 = 150.0;
 /// Length of the closed loop that finds the saturation rate.
 const SATURATE: Duration = Duration::from_secs(2);
@@ -54,18 +54,12 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
     let mut calls = calls.iter().cycle().cloned();
     let lanes = (0..LANES).map(|number| client(&cluster, number)).collect::<Result<Vec<_>, _>>()?;
     rest(&cluster).await?;
+    if build.wants(&[Row::Latency]) {
+        idle(build, &cluster).await?;
+    }
     at_rate(&lanes, &mut calls, LOW_RATE, args.warm_up).await?;
     if build.wants(&[Row::Latency]) {
-        let (_window, before) = (measuring(&build.named("latency")), cluster.cpu_seconds()?);
-        let rate = at_rate(&lanes, &mut calls, LOW_RATE, LONG * args.seconds).await?;
-        let values = [
-            (P50Ms, rate.latency_ms.p50),
-            (P50FromSendMs, rate.from_send_ms.p50),
-            (P99Ms, rate.latency_ms.p99),
-            (Failed, rate.errors as f64),
-            (NodeCpuMs, (cluster.cpu_seconds()? - before) * 1e3 / rate.answered as f64),
-        ];
-        build.record("latency", values)?;
+        latency(build, "latency", &cluster, &lanes, &mut calls).await?;
     }
     if !build.wants(&[Row::Capacity]) {
         return Ok(());
@@ -89,6 +83,34 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
         }
     }
     build.record("capacity", [(PerSecond, f64::from(search.best())), (P99Ms, best_p99)])
+}
+
+/// Measures the nodes' CPU without requests. The CPU of an inspection at the low rate includes its share of this.
+async fn idle(build: &mut Build<'_>, cluster: &Cluster) -> Result<(), BenchError> {
+    let (_window, begun, before) = (measuring(&build.named("border-idle")), Instant::now(), cluster.cpu_seconds()?);
+    tokio::time::sleep(Duration::from_secs(build.args.seconds)).await;
+    let per_second = (cluster.cpu_seconds()? - before) * 1e3 / begun.elapsed().as_secs_f64();
+    build.record("border", [(IdleCpuMs, per_second)])
+}
+
+/// Measures inspections at the low rate.
+pub(super) async fn latency(
+    build: &mut Build<'_>,
+    work: &str,
+    cluster: &Cluster,
+    lanes: &[Client],
+    calls: impl Iterator<Item = v1::InspectRequest>,
+) -> Result<(), BenchError> {
+    let (_window, before) = (measuring(&build.named(work)), cluster.cpu_seconds()?);
+    let rate = at_rate(lanes, calls, LOW_RATE, LONG * build.args.seconds).await?;
+    let values = [
+        (P50Ms, rate.latency_ms.p50),
+        (P50FromSendMs, rate.from_send_ms.p50),
+        (P99Ms, rate.latency_ms.p99),
+        (Failed, rate.errors as f64),
+        (NodeCpuMs, (cluster.cpu_seconds()? - before) * 1e3 / rate.answered as f64),
+    ];
+    build.record(work, values)
 }
 
 /// The results of a run of closed loops. Each loop sends its next request when the previous one is answered.

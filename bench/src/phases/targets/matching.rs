@@ -1,4 +1,5 @@
-//! CPU per query of the portal's yente-compatible `/match`, over the nodes and the process that serves the portal.
+//! Latency and CPU per query of the portal's yente-compatible `/match`. The CPU is that of the nodes and of the process
+//! that serves the portal.
 //!
 //! Each request has one entity, so no cost is shared between queries.
 
@@ -117,17 +118,29 @@ fn cpu(cluster: &Cluster) -> Result<[f64; 3], BenchError> {
 }
 
 pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>) -> Result<(), BenchError> {
-    let (list, (warm_up, time)) = (lists.of(SIZE)?, build.args.times());
+    let list = lists.of(SIZE)?;
     let recipe = Recipe { mode: Mode::Portal, ..Recipe::new("match", format!("list {SIZE}")) };
     let cluster = with_list(build, &recipe, &list).await?;
     rest_after_writes(&cluster).await?;
-    let (yente, queries) = (cluster.yente()?, Arc::new(Vec::from_iter(list.supply.travellers().iter().map(Query::of))));
-    let callers = (0..CLIENTS).map(|number| Caller::new(yente, &queries, number)).collect();
+    screen(build, "match", &cluster, list.supply.travellers(), CLIENTS).await
+}
+
+/// Measures closed loops that ask about these travellers, some of whom must be listed.
+pub(super) async fn screen(
+    build: &mut Build<'_>,
+    work: &str,
+    cluster: &Cluster,
+    travellers: &[Traveller],
+    loops: usize,
+) -> Result<(), BenchError> {
+    let (warm_up, time) = build.args.times();
+    let (yente, queries) = (cluster.yente()?, Arc::new(Vec::from_iter(travellers.iter().map(Query::of))));
+    let callers = (0..loops).map(|number| Caller::new(yente, &queries, number)).collect();
     let (callers, _) = closed_loops(callers, warm_up).await;
 
-    let (window, begun, before) = (measuring(&build.named("match")), Instant::now(), cpu(&cluster)?);
+    let (window, begun, before) = (measuring(&build.named(work)), Instant::now(), cpu(cluster)?);
     let (_callers, counts) = closed_loops(callers, time).await;
-    let (seconds, after) = (begun.elapsed().as_secs_f64(), cpu(&cluster)?);
+    let (seconds, after) = (begun.elapsed().as_secs_f64(), cpu(cluster)?);
     drop(window);
     let mut took = latencies()?;
     for micros in counts.iter().flat_map(|count| &count.micros) {
@@ -148,9 +161,10 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>) -> Res
         (PortalCpuMs, portal),
         (ClientCpuMs, clients),
         (PerSecond, answered / seconds),
+        (P50Ms, Latency::of(&took).p50),
         (P99Ms, Latency::of(&took).p99),
         (Failed, sum(|count| count.failed)),
         (ListedFoundPercent, found * 100.0 / sum(|count| count.listed)),
     ];
-    build.record("match", values)
+    build.record(work, values)
 }

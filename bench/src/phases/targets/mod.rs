@@ -1,4 +1,4 @@
-//! `targets`: the ten performance goals, each with this build's result and a baseline build's.
+//! `targets`: the performance goals, each with this build's result and a baseline build's.
 //!
 //! Only one build runs at a time, because an idle one would take CPU from the other. A machine's speed drifts, so each
 //! workload runs on one build right after the other.
@@ -13,7 +13,11 @@ mod groups;
 mod inspections;
 mod lists;
 pub(crate) mod matching;
+mod ofac;
+mod partial;
+mod partial_officers;
 mod ports;
+mod purge;
 mod saved;
 mod users;
 mod verdicts;
@@ -32,6 +36,7 @@ use crate::headroom::guarded;
 use crate::output::{Output, figure, note};
 use crate::prepared::Store;
 use crate::work::Supply;
+use etcd::Transport;
 use figures::{Figures, Quantity};
 use flags::Row;
 pub use flags::TargetFlags;
@@ -47,6 +52,8 @@ const LONG: u64 = 3;
 /// The time allowed to approve an account and sign it in. A build that cannot approve accounts in bulk (by proposals)
 /// takes about half of it.
 const MS_PER_ACCOUNT: u64 = 25;
+/// The time allowed to load a crossing for the purge.
+const MS_PER_CROSSING: u64 = 2;
 
 /// What was measured.
 #[derive(Debug, Serialize)]
@@ -69,12 +76,16 @@ impl Targets {
 #[derive(Debug, Clone, Copy)]
 enum Workload {
     List(u32),
+    Ofac,
     Match,
     Inspections,
+    Partial,
     Users,
     Etcd,
+    EtcdTls,
     Groups,
     Ports,
+    Purge,
 }
 
 /// The programs under measurement, and their figures so far.
@@ -103,12 +114,15 @@ impl Build<'_> {
     fn has(&self, workload: Workload) -> bool {
         match workload {
             Workload::List(size) => Row::OF_LISTS.iter().any(|row| self.wants_at(*row, size)),
+            Workload::Ofac => self.wants(&[Row::Ofac]) && self.args.ofac.is_some(),
             Workload::Match => self.wants(&[Row::Match]),
             Workload::Inspections => self.wants(&[Row::Latency, Row::Capacity]),
+            Workload::Partial => self.wants(&[Row::Partial]),
             Workload::Users => self.wants(&[Row::Users]),
-            Workload::Etcd => self.wants(&[Row::Reads, Row::Writes]),
+            Workload::Etcd | Workload::EtcdTls => self.wants(&[Row::Reads, Row::Writes]),
             Workload::Groups => self.wants(&[Row::Groups]),
             Workload::Ports => self.wants(&[Row::Ports]),
+            Workload::Purge => self.wants(&[Row::Purge]),
         }
     }
 
@@ -150,17 +164,22 @@ impl Build<'_> {
         let extra_ms = match workload {
             Workload::List(size) => u64::from(size),
             Workload::Users => u64::from(args.accounts) * MS_PER_ACCOUNT,
+            Workload::Purge => u64::from(args.expired + args.kept) * MS_PER_CROSSING,
             _ => 0,
         };
         let allowed = Duration::from_secs(args.row_timeout) + Duration::from_millis(extra_ms);
         let work = match workload {
             Workload::List(size) => lists::measure(self, lists, size).boxed_local(),
+            Workload::Ofac => ofac::measure(self, supply).boxed_local(),
             Workload::Match => matching::measure(self, lists).boxed_local(),
             Workload::Inspections => inspections::measure(self).boxed_local(),
+            Workload::Partial => partial::measure(self).boxed_local(),
             Workload::Users => users::measure(self, lists, supply).boxed_local(),
-            Workload::Etcd => beside_etcd::measure(self, supply).boxed_local(),
+            Workload::Etcd => beside_etcd::measure(self, supply, Transport::Plain).boxed_local(),
+            Workload::EtcdTls => beside_etcd::measure(self, supply, Transport::Tls).boxed_local(),
             Workload::Groups => groups::measure(self).boxed_local(),
             Workload::Ports => ports::measure(self).boxed_local(),
+            Workload::Purge => purge::measure(self).boxed_local(),
         };
         let ended = tokio::time::timeout(allowed, guarded(disk, args.reserve_gb, work)).await;
         let result = ended.unwrap_or_else(|_| Err(BenchError::Cluster("--row-timeout has passed".into())));
@@ -192,10 +211,23 @@ pub async fn measure(
         figures: Figures::default(),
     });
     let mut lists = Lists::new(population, files, args);
-    let others =
-        [Workload::Match, Workload::Inspections, Workload::Users, Workload::Etcd, Workload::Groups, Workload::Ports];
-    // The longest lists come last, since they are the likeliest not to fit on the disk.
-    for workload in others.into_iter().chain(flags.all_sizes().into_iter().map(Workload::List)) {
+    if current.wants(&[Row::Ofac]) && args.ofac.is_none() {
+        note("/match on OFAC's list is not measured: it needs --ofac DIR");
+    }
+    let small = [
+        Workload::Ofac,
+        Workload::Match,
+        Workload::Inspections,
+        Workload::Partial,
+        Workload::Users,
+        Workload::Etcd,
+        Workload::EtcdTls,
+        Workload::Groups,
+        Workload::Ports,
+    ];
+    // The longest lists and the purge come last, since they are the likeliest not to fit on the disk.
+    let large = flags.all_sizes().into_iter().map(Workload::List).chain([Workload::Purge]);
+    for workload in small.into_iter().chain(large) {
         let mut builds = Vec::from_iter(baseline.iter_mut().chain([&mut current]).filter(|it| it.has(workload)));
         for round in 1..=flags.rounds {
             for build in &mut builds {

@@ -11,10 +11,12 @@ use model::audit::event::{Term, UNCHECKED};
 use model::base::error::Invalid;
 use model::base::ids::{Purpose, RecordId, RequestId};
 use model::base::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX, LOOK_BACK_NOTICES_MAX, NOTICES_QUEUE_MAX};
+use model::base::time::UnixMillis;
 use model::cluster::feature::Feature;
 use model::command::Outcome;
 use model::command::notices::{Met, owner};
 use model::records::life::NoticeKind;
+use model::records::lookout::Lookout;
 use model::records::record::{RecordKind, StoredRecord};
 use model::screening::screen::Query;
 use node_core::audit::Released;
@@ -49,6 +51,8 @@ const DEADLINE: Duration = Duration::from_secs(10);
 /// The maximum look-backs that share a permit and a thread, and the time after which they yield to other inquiries.
 const TURN_MAX: usize = 128;
 const TIME_SLICE: Duration = Duration::from_millis(50);
+/// Look-backs whose keys are first searched together.
+const TOGETHER: usize = 32;
 
 /// A lookout that was written, and by whom.
 pub struct Written(RecordId, Admitted);
@@ -193,15 +197,7 @@ impl InquiryService {
         while let Some(Written(_, first)) = batch.get(next) {
             let (all, from) = (batch.clone(), first.at.before(u64::from(LOOK_BACK_DAYS) * DAY_MS));
             let turn = move |service: Self, _: Admitted| async move {
-                let (period, begun, mut results) =
-                    (service.history.period_from(from).await?, Instant::now(), Vec::new());
-                for written in all[next..].iter().take(TURN_MAX) {
-                    results.push(service.find_missed(written, &period, lacks_shard).await);
-                    if begun.elapsed() >= TIME_SLICE {
-                        break;
-                    }
-                }
-                Ok(results)
+                service.take_turn(&all[next..], from, lacks_shard).await
             };
             // If a whole turn fails, only its first lookout's look-back is lost. The others are retried in the next
             // turn.
@@ -220,6 +216,33 @@ impl InquiryService {
                 next += 1;
             }
         }
+    }
+
+    /// The results of as many of the first look-backs as fit a turn, at least one.
+    async fn take_turn(
+        &self,
+        waiting: &[Written],
+        from: UnixMillis,
+        lacks_shard: bool,
+    ) -> Result<Vec<Result<Option<Missed>, ApiError>>, ApiError> {
+        let (mut period, begun, mut results) = (self.history.period_from(from).await?, Instant::now(), Vec::new());
+        for together in waiting.chunks(TOGETHER).take(TURN_MAX / TOGETHER) {
+            let people = Vec::from_iter(together.iter().filter_map(|written| self.person_to_find(written)));
+            self.history.rule_out_together(&mut period, &people).await;
+            for written in together {
+                results.push(self.find_missed(written, &period, lacks_shard).await);
+                if begun.elapsed() >= TIME_SLICE {
+                    return Ok(results);
+                }
+            }
+        }
+        Ok(results)
+    }
+
+    /// None if there is nothing to search, or on a failure, which [`Self::find_missed`] then reports.
+    fn person_to_find(&self, Written(id, writer): &Written) -> Option<Lookout> {
+        self.gate.may_use(writer, Function::QueryHistory).then_some(())?;
+        self.records.decrypt_lookout(&self.store.watched(*id, None).ok()??).ok()
     }
 
     /// Notices go to a lookout's creator, so they cover only that user's own writes and what that user may read.

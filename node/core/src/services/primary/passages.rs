@@ -26,6 +26,9 @@ use crate::services::requests::fields::given;
 use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
+/// The most keys that one search tries to rule out.
+const KEYS_TOGETHER: usize = 64;
+
 /// A crossing or a primary query, as the caller sees it.
 pub struct Passage {
     /// The id and version of the crossing. None if this is a primary query.
@@ -66,6 +69,8 @@ pub struct Period {
     logs: Logs,
     leaves: Vec<Range<u64>>,
     terms: CrossingTerms,
+    /// Keys that no event of the period has.
+    absent: BTreeSet<Subject>,
 }
 
 impl QueryHistory {
@@ -73,7 +78,24 @@ impl QueryHistory {
     pub async fn period_from(&self, from: UnixMillis) -> Result<Period, ApiError> {
         let logs = self.shards.reachable_logs().await?;
         let leaves = logs.within(Some(from), None).await?;
-        Ok(Period { from, logs, leaves, terms: self.crossing_terms()? })
+        Ok(Period { from, logs, leaves, terms: self.crossing_terms()?, absent: BTreeSet::new() })
+    }
+
+    /// Prepares a period for [`Self::queries_like`] of these people. Every search of the audit index reads its newest
+    /// part whole, and most keys find nothing, so one search for many keys can spare a search for each.
+    #[doc(hidden)]
+    pub async fn rule_out_together(&self, period: &mut Period, people: &[Lookout]) {
+        // At a busy border every birth date has events, which must not spoil the test of the other keys.
+        let (born, others): (Vec<Subject>, Vec<Subject>) =
+            people.iter().flat_map(keys).partition(|key| matches!(key, Subject::Born(_)));
+        for keys in born.chunks(KEYS_TOGETHER).chain(others.chunks(KEYS_TOGETHER)).filter(|keys| keys.len() > 1) {
+            let ways = Vec::from_iter(keys.iter().map(|key| FoundBy::Token(self.records.keys().ring().asked(key))));
+            // After a failure nothing is ruled out, and the search for each key reports it.
+            let first = period.logs.read(&ways, period.leaves.clone(), Order::OldestFirst).next().await;
+            if matches!(first, Ok(None)) {
+                period.absent.extend(keys.iter().cloned());
+            }
+        }
     }
 
     /// The candidate crossings for a person since a time.
@@ -133,8 +155,8 @@ impl QueryHistory {
         let mut redaction = self.redactor.redaction(admitted);
         let mut encounters = BTreeSet::new();
         passages.is_cut |= !period.logs.lost.is_empty();
-        for key in keys(lookout) {
-            let way = [FoundBy::Token(self.records.keys().ring().asked(&key))];
+        for key in keys(lookout).difference(&period.absent) {
+            let way = [FoundBy::Token(self.records.keys().ring().asked(key))];
             let (mut reading, mut queries) = (period.logs.read(&way, period.leaves.clone(), Order::NewestFirst), 0);
             // Events of other kinds are found by the same tokens but do not count towards the limit, because they may
             // be about hidden records.

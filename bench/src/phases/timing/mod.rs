@@ -1,59 +1,109 @@
-//! `timing`: whether response time reveals hidden records (threat T03). A user sends pairs of subject queries in random
-//! order: one for a name that occurs only in others' level 4 records, and one for a name that occurs nowhere. The pairs
-//! are fixed, and the test uses each pair's mean difference, since repeating a query says nothing new about other
-//! names.
+//! `timing`: whether response time reveals hidden records (threat T03). In each row a caller asks about pairs of people
+//! in random order: one has records that are hidden from the caller, and the other has none. No row times hidden
+//! lookouts at a lane, which does not hide that someone is listed.
+
+mod callers;
+mod records;
+mod rows;
+mod statistics;
 
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use client::{Client, v1};
 use generator::Rng;
 use serde::Serialize;
 
 use crate::args::Args;
-use crate::clients::client_within;
 use crate::cluster::{Cluster, Mode};
 use crate::error::BenchError;
 use crate::output::{figure, measuring, note, table};
 use crate::phases::import;
-use crate::settle::settle;
+use crate::run::RECORDS_GROUPS;
+use crate::settle::{rest_after_writes, settle, until_pointed};
 use crate::work::Supply;
+use callers::Callers;
+use records::{Pair, People};
+pub use rows::TimingFlags;
+use rows::{Call, Row};
+pub(super) use statistics::median;
+use statistics::{PValues, Summary, Times, are_enough};
 
-/// The number of hidden names, and of absent names.
-const NAMES: usize = 200;
-const RESAMPLES: usize = 2_000;
-const DEADLINE: Duration = Duration::from_secs(5);
 /// The domain of this phase's random numbers.
 const DOMAIN: u64 = 0x7469_6d65;
+/// A row is precise if the interval of its median difference is within this distance of zero.
+const PRECISE_US: f64 = 50.0;
 
 /// What was measured.
 #[derive(Debug, Serialize)]
 pub struct Timing {
-    pub questions: usize,
-    pub pairs_of_names: usize,
-    pub median_hidden_ms: f64,
-    pub median_absent_ms: f64,
-    /// The median over all pairs of the hidden time minus the absent time, and its 95% bootstrap interval.
-    pub difference_us: f64,
-    pub difference_us_between: (f64, f64),
-    /// Wilcoxon's signed-rank statistic in standard deviations. Beyond 1.96 either way, the difference is significant
-    /// at 5%.
-    pub signed_rank_z: f64,
+    /// The row `screen-level-4` again, where earlier releases reported it.
+    #[serde(flatten)]
+    screen: Option<Summary>,
+    cold: bool,
+    /// A p-value below this is significant.
+    threshold: f64,
+    rows: Vec<Measured>,
 }
 
-impl Timing {
-    /// 1 if the difference is significant.
-    pub fn errors(&self) -> u64 {
-        u64::from(self.signed_rank_z.abs() > 1.96)
+#[derive(Debug, Serialize)]
+struct Measured {
+    row: String,
+    #[serde(flatten)]
+    summary: Summary,
+    p: PValues,
+    outcome: Outcome,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum Outcome {
+    NoDifference,
+    /// No test is significant, but the interval leaves room for a difference above `PRECISE_US`.
+    Imprecise,
+    Differs,
+    /// So few pairs were measured that no test could be significant.
+    TooFewPairs,
+    ControlDetected,
+    ControlMissed,
+}
+
+impl Outcome {
+    fn of(row: Row, summary: &Summary, p: &PValues, threshold: f64) -> Self {
+        let (low, high) = summary.median_difference_us_between;
+        match (row, p.any_below(threshold)) {
+            _ if !are_enough(summary.pairs_of_names, threshold) => Self::TooFewPairs,
+            (Row::Control, true) => Self::ControlDetected,
+            (Row::Control, false) => Self::ControlMissed,
+            (_, true) => Self::Differs,
+            _ if low < -PRECISE_US || high > PRECISE_US => Self::Imprecise,
+            _ => Self::NoDifference,
+        }
+    }
+
+    fn is_failure(self) -> bool {
+        matches!(self, Self::Differs | Self::TooFewPairs | Self::ControlMissed)
+    }
+
+    fn text(self) -> &'static str {
+        match self {
+            Self::NoDifference => "no difference",
+            Self::Imprecise => "none found; imprecise",
+            Self::Differs => "FAILED: differs",
+            Self::TooFewPairs => "FAILED: too few pairs",
+            Self::ControlDetected => "detected",
+            Self::ControlMissed => "FAILED: not detected",
+        }
     }
 }
 
-/// The flags of the phase.
-#[derive(Debug, clap::Args)]
-pub struct TimingFlags {}
+impl Timing {
+    /// The number of rows that failed.
+    pub fn errors(&self) -> u64 {
+        self.rows.iter().filter(|it| it.outcome.is_failure()).count() as u64
+    }
+}
 
-/// Measures on a separate cluster. Only subject queries are measured, since a lane does not hide that someone is
-/// listed.
+/// Measures on a cluster of its own in `dir`.
 pub async fn measure(
     program: &Path,
     dir: &Path,
@@ -61,143 +111,132 @@ pub async fn measure(
     supply: &Supply,
     args: &Args,
 ) -> Result<Timing, BenchError> {
-    let cluster = &Cluster::start(program, &dir.join("timing"), crate::run::RECORDS_GROUPS, Mode::Portal).await?;
-    let (warm_up, time) = args.times();
-    import::times(cluster, "list", "csv", list, &["first time"]).await?;
-    note(format!("making {NAMES} lookouts of level 4"));
-    let supervisor = client_within(cluster, 0, "supervisor", "primary", DEADLINE)?;
-    let (mut hidden, mut absent) = (Vec::new(), Vec::new());
-    while hidden.len() < NAMES {
-        let (other, secret) = (supply.lookout(), v1::CreateLookoutRequest { level: "4".into(), ..supply.lookout() });
-        // Vehicles have no name.
-        let (Some(absent_name), Some(hidden_name)) = (name_of(&other), name_of(&secret)) else { continue };
-        absent.push(absent_name);
-        hidden.push(hidden_name);
-        supervisor.create_lookout(secret).await?;
+    let (home, cold, (warm_up, time)) = (dir.join("timing"), args.timing.timing_cold, args.times());
+    note("starting a cluster with a portal");
+    let mut cluster = Cluster::start(program, &home, RECORDS_GROUPS, Mode::Portal).await?;
+    callers::admit_lanes(&cluster).await?;
+    import::import(&cluster, "csv", list).await?;
+    let (mut rng, mut people, mut prepared) = (Rng::new(args.seed, DOMAIN, 0), People::new(supply), Vec::new());
+    for row in args.timing.rows() {
+        note(format!("storing the records of {}", row.name()));
+        let pairs = people.pairs(row.stored(), &mut rng);
+        records::store(&cluster, &dir.join("timing.ndjson"), row, &pairs).await?;
+        prepared.push((row, pairs));
     }
-    settle(cluster).await?;
-    let mut rng = Rng::new(args.seed, DOMAIN, 0);
-    let officer = client_within(cluster, 0, "officer", "desk", DEADLINE)?;
-    time_pairs(&officer, &hidden, &absent, &mut rng, warm_up).await?;
-    let samples = time_pairs(&officer, &hidden, &absent, &mut rng, time).await?;
-    Ok(summarise(&samples, &mut rng))
-}
+    settle(&cluster).await?;
+    rest_after_writes(&cluster).await?;
+    if cold {
+        drop(cluster);
+        cluster = Cluster::resume(program, &home, Mode::Portal).await?;
+    }
+    until_pointed(&cluster).await?;
 
-fn name_of(request: &v1::CreateLookoutRequest) -> Option<String> {
-    let name = request.lookout.as_ref()?.names.first()?;
-    let parts = [&name.given, &name.family].map(String::as_str).join(" ");
-    let full = if name.full.is_empty() { parts } else { name.full.clone() };
-    (!full.trim().is_empty()).then_some(full)
-}
-
-/// Times in microseconds of each pair of names: hidden, absent.
-async fn time_pairs(
-    officer: &Client,
-    hidden: &[String],
-    absent: &[String],
-    rng: &mut Rng,
-    time: Duration,
-) -> Result<Vec<Vec<(f64, f64)>>, BenchError> {
-    let (begun, _window) = (Instant::now(), measuring("timing"));
-    let mut samples = vec![Vec::new(); NAMES];
-    while begun.elapsed() < time {
-        let pair = rng.below(NAMES);
-        let names = [&hidden[pair], &absent[pair]];
-        let mut took = [0.0; 2];
-        let first = rng.below(2);
-        for at in [first, 1 - first] {
-            let request = v1::ScreenRequest { name: names[at].clone(), ..v1::ScreenRequest::default() };
-            let sent = Instant::now();
-            officer.screen(request).await?;
-            took[at] = sent.elapsed().as_secs_f64() * 1e6;
+    let (callers, threshold) = (Callers::of(&cluster)?, statistics::threshold(prepared.len()));
+    let mut timing = Timing { screen: None, cold, threshold, rows: Vec::new() };
+    for (row, pairs) in prepared {
+        let probe = Probe { callers: &callers, call: row.call(), pairs: &pairs, is_once: cold };
+        if !cold {
+            probe.run(warm_up, &mut rng).await?;
         }
-        samples[pair].push((took[0], took[1]));
+        let window = measuring(&format!("timing {}", row.name()));
+        let samples = probe.run(time, &mut rng).await?;
+        drop(window);
+        if let Some(pair) = pairs.first() {
+            callers.require_hidden(&cluster, row.call(), &pair.hidden).await?;
+        }
+        // A stream of its own, since the number of draws above depends on the machine's speed.
+        let mut resampling = Rng::new(args.seed, DOMAIN, 1);
+        let (summary, p) = (Summary::of(&samples, &mut resampling), PValues::of(&samples, &mut resampling));
+        if row == Row::ScreenLevel4 {
+            timing.screen = Some(summary.clone());
+        }
+        timing.rows.push(Measured { row: row.name(), outcome: Outcome::of(row, &summary, &p, threshold), summary, p });
     }
-    Ok(samples)
+    Ok(timing)
 }
 
-fn summarise(samples: &[Vec<(f64, f64)>], rng: &mut Rng) -> Timing {
-    let mean = |times: &Vec<(f64, f64)>| {
-        times.iter().map(|(hidden, absent)| hidden - absent).sum::<f64>() / times.len() as f64
-    };
-    let differences: Vec<f64> = samples.iter().filter(|times| !times.is_empty()).map(mean).collect();
-    let mut medians: Vec<f64> = (0..RESAMPLES)
-        .map(|_| median((0..differences.len()).map(|_| differences[rng.below(differences.len())]).collect()))
-        .collect();
-    medians.sort_by(f64::total_cmp);
-    let at = |share: f64| medians[((medians.len() - 1) as f64 * share) as usize];
-    let all = || samples.iter().flatten();
-    Timing {
-        questions: 2 * all().count(),
-        pairs_of_names: differences.len(),
-        median_hidden_ms: median(all().map(|(hidden, _)| *hidden).collect()) / 1e3,
-        median_absent_ms: median(all().map(|(_, absent)| *absent).collect()) / 1e3,
-        difference_us: median(differences.clone()),
-        difference_us_between: (at(0.025), at(0.975)),
-        signed_rank_z: signed_rank_z(&differences),
+/// The queries of one row.
+struct Probe<'a> {
+    callers: &'a Callers,
+    call: Call,
+    pairs: &'a [Pair],
+    /// Whether to stop after each pair was asked about once.
+    is_once: bool,
+}
+
+impl Probe<'_> {
+    /// Goes through the pairs in turn until the time is over. Returns the samples of each pair that was reached.
+    async fn run(&self, time: Duration, rng: &mut Rng) -> Result<Vec<Vec<Times>>, BenchError> {
+        let (begun, mut samples) = (Instant::now(), vec![Vec::new(); self.pairs.len()]);
+        let turns = if self.is_once { self.pairs.len() } else { usize::MAX };
+        for (index, pair) in self.pairs.iter().enumerate().cycle().take(turns) {
+            if begun.elapsed() >= time {
+                break;
+            }
+            let (people, mut took, first) = ([&pair.hidden, &pair.absent], [0.0; 2], rng.below(2));
+            for side in [first, 1 - first] {
+                took[side] = self.callers.time(self.call, people[side]).await?;
+            }
+            samples[index].push(Times { hidden: took[0], absent: took[1] });
+        }
+        samples.retain(|times| !times.is_empty());
+        Ok(samples)
     }
 }
 
-pub(super) fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or(0.0)
-}
-
-/// Wilcoxon's signed-rank statistic, by its normal approximation.
-fn signed_rank_z(differences: &[f64]) -> f64 {
-    let mut ranked: Vec<f64> = differences.iter().copied().filter(|difference| *difference != 0.0).collect();
-    ranked.sort_by(|one, other| one.abs().total_cmp(&other.abs()));
-    let positive: f64 = ranked.iter().zip(1_u32..).filter(|(it, _)| **it > 0.0).map(|(_, rank)| f64::from(rank)).sum();
-    let n = ranked.len() as f64;
-    let deviation = (n * (n + 1.0) * (2.0 * n + 1.0) / 24.0).sqrt();
-    if deviation == 0.0 { 0.0 } else { (positive - n * (n + 1.0) / 4.0) / deviation }
-}
-
-/// Formats the results as a table.
-pub fn to_text(it: &Timing) -> String {
-    let (low, high) = it.difference_us_between;
-    let row = [
-        it.questions.to_string(),
-        it.pairs_of_names.to_string(),
-        figure(it.median_hidden_ms),
-        figure(it.median_absent_ms),
-        format!("{:.1}", it.difference_us),
-        format!("{low:.1} to {high:.1}"),
-        format!("{:.2}", it.signed_rank_z),
-    ];
-    let head = [
-        "questions",
-        "pairs of names",
-        "hidden p50 ms",
-        "absent p50 ms",
-        "difference µs",
-        "95 of 100 resamples",
-        "signed rank z",
-    ];
-    table("Time of an answer, by whether the name occurs in others' level 4 records", head, &[row])
+/// Formats the results as two tables.
+pub fn to_text(timing: &Timing) -> String {
+    let estimate = |value: f64, (low, high): (f64, f64)| format!("{value:.0} ({low:.0} to {high:.0})");
+    let times = Vec::from_iter(timing.rows.iter().map(|Measured { row, summary: it, .. }| {
+        [
+            row.clone(),
+            it.questions.to_string(),
+            it.pairs_of_names.to_string(),
+            format!("{} / {}", figure(it.median_hidden_ms), figure(it.median_absent_ms)),
+            format!("{:.1} / {:.1}", it.overruns_hidden_percent, it.overruns_absent_percent),
+            estimate(it.difference_us, it.difference_us_between),
+            estimate(it.median_difference_us, it.median_difference_us_between),
+        ]
+    }));
+    let tests = Vec::from_iter(timing.rows.iter().map(|it| {
+        let [means, medians, distribution, modulo, overruns] = it.p.all().map(|p| format!("{p:.5}"));
+        [it.row.clone(), means, medians, distribution, modulo, overruns, it.outcome.text().to_string()]
+    }));
+    let state = if timing.cold { "after a restart" } else { "warm" };
+    let title = format!("Time of an answer, {state}: hidden / absent, and their difference with its 95% interval");
+    let times = table(&title, ["row", "queries", "pairs", "p50 ms", "overruns %", "means µs", "medians µs"], &times);
+    let title = format!("P-values; significant below {:.5}", timing.threshold);
+    let head = ["row", "means", "medians", "distribution", "modulo 1 ms", "overruns", "outcome"];
+    format!("{times}\n{}", table(&title, head, &tests))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// A row in which every hidden time is longer by `slower` microseconds.
+    fn measured(row: Row, pairs: usize, slower: f64) -> Measured {
+        let samples = vec![vec![Times { hidden: 4_000.0 + slower, absent: 4_000.0 }]; pairs];
+        let mut rng = Rng::new(1, DOMAIN, 0);
+        let (summary, p) = (Summary::of(&samples, &mut rng), PValues::of(&samples, &mut rng));
+        Measured { row: row.name(), outcome: Outcome::of(row, &summary, &p, statistics::threshold(2)), summary, p }
+    }
+
     #[test]
-    fn only_a_real_difference_is_significant() {
-        // Each pair of names has its own random difference, with noise around it.
-        let drawn = |set: u64, slower: f64| -> Vec<Vec<(f64, f64)>> {
-            let mut rng = Rng::new(1, DOMAIN, set);
-            let one = |rng: &mut Rng| {
-                let pair_offset = rng.below(200) as f64 - 99.5;
-                (0..20).map(|_| (rng.below(1_000) as f64 + pair_offset + slower, rng.below(1_000) as f64)).collect()
-            };
-            (0..NAMES).map(|_| one(&mut rng)).collect()
-        };
-        // One test in twenty is a false positive.
-        let beyond = |set: &u64| summarise(&drawn(*set, 0.0), &mut Rng::new(2, DOMAIN, 0)).signed_rank_z.abs() > 1.96;
-        let distinguished = (0..60).filter(beyond).count();
-        assert!(distinguished <= 8, "{distinguished} of 60");
-        let slower = summarise(&drawn(0, 100.0), &mut Rng::new(2, DOMAIN, 0));
-        assert!(slower.signed_rank_z > 1.96 && slower.difference_us_between.0 > 0.0, "{slower:?}");
-        assert!((50.0..150.0).contains(&slower.difference_us), "{slower:?}");
+    fn a_difference_a_missed_control_and_too_few_pairs_fail_the_run() {
+        let errors = |it: Measured| Timing { screen: None, cold: false, threshold: 0.0, rows: vec![it] }.errors();
+        assert_eq!([0.0, 100.0].map(|slower| errors(measured(Row::Lane5, 24, slower))), [0, 1]);
+        assert_eq!([0.0, 100.0].map(|slower| errors(measured(Row::Control, 24, slower))), [1, 0]);
+        assert_eq!(errors(measured(Row::Lane5, 4, 0.0)), 1);
+    }
+
+    #[test]
+    fn the_released_fields_stay_at_the_top() {
+        let screen = Some(measured(Row::ScreenLevel4, 4, 0.0).summary);
+        let timing = Timing { screen, cold: false, threshold: 0.0, rows: Vec::new() };
+        let json = serde_json::to_value(timing).expect("serialises");
+        let released = "questions pairs_of_names median_hidden_ms median_absent_ms difference_us \
+                        difference_us_between signed_rank_z";
+        assert!(released.split(' ').all(|field| json.get(field).is_some()), "{json}");
     }
 }

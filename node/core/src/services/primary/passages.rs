@@ -28,6 +28,9 @@ use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// The most keys that one search tries to rule out.
 const KEYS_TOGETHER: usize = 64;
+/// A person with more keys is not searched together with others. Those searches could use up every turn of look-backs,
+/// and each turn repeats them for the people who are still waiting.
+const PERSON_KEYS_MAX: usize = 8;
 
 /// A crossing or a primary query, as the caller sees it.
 pub struct Passage {
@@ -85,15 +88,12 @@ impl QueryHistory {
     /// part whole, and most keys find nothing, so one search for many keys can spare a search for each.
     #[doc(hidden)]
     pub async fn rule_out_together(&self, period: &mut Period, people: &[Lookout]) {
-        // At a busy border every birth date has events, which must not spoil the test of the other keys.
-        let (born, others): (Vec<Subject>, Vec<Subject>) =
-            people.iter().flat_map(keys).partition(|key| matches!(key, Subject::Born(_)));
-        for keys in born.chunks(KEYS_TOGETHER).chain(others.chunks(KEYS_TOGETHER)).filter(|keys| keys.len() > 1) {
+        for keys in joint_searches(Vec::from_iter(people.iter().map(keys))) {
             let ways = Vec::from_iter(keys.iter().map(|key| FoundBy::Token(self.records.keys().ring().asked(key))));
             // After a failure nothing is ruled out, and the search for each key reports it.
             let first = period.logs.read(&ways, period.leaves.clone(), Order::OldestFirst).next().await;
             if matches!(first, Ok(None)) {
-                period.absent.extend(keys.iter().cloned());
+                period.absent.extend(keys);
             }
         }
     }
@@ -197,6 +197,16 @@ impl QueryHistory {
     }
 }
 
+/// The keys of each search that tries to rule out the keys of several people.
+fn joint_searches(mut people: Vec<BTreeSet<Subject>>) -> Vec<Vec<Subject>> {
+    people.retain(|keys| keys.len() <= PERSON_KEYS_MAX);
+    // At a busy border every birth date has events, which must not spoil the test of the other keys.
+    let (born, others): (Vec<Subject>, Vec<Subject>) =
+        people.into_iter().flatten().partition(|key| matches!(key, Subject::Born(_)));
+    let searches = born.chunks(KEYS_TOGETHER).chain(others.chunks(KEYS_TOGETHER));
+    searches.filter(|keys| keys.len() > 1).map(<[Subject]>::to_vec).collect()
+}
+
 /// The keys that index events about a person.
 fn keys(lookout: &Lookout) -> BTreeSet<Subject> {
     let names = lookout.names.iter().filter_map(|name| Subject::name(&name.full));
@@ -214,4 +224,21 @@ fn shares_a_key(who: &Query, lookout: &Lookout) -> bool {
 fn plate_writings(lookout: &Lookout) -> impl Iterator<Item = String> {
     let plates = lookout.plates.iter().flat_map(|plate| std::iter::once(plate.clone()).chain(plate.reversed()));
     plates.flat_map(|plate| plate.comparable().writings())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_person_with_many_names_adds_no_joint_search() {
+        let names = |numbers: Range<usize>| numbers.map(|number| Subject::Name(number.to_string()));
+        let born = |date: &str| Subject::Born(date.into());
+        let people = vec![
+            BTreeSet::from_iter(names(0..1).chain([born("1970")])),
+            BTreeSet::from_iter(names(2..200)),
+            BTreeSet::from_iter(names(1..2).chain([born("1980")])),
+        ];
+        assert_eq!(joint_searches(people), [vec![born("1970"), born("1980")], Vec::from_iter(names(0..2))]);
+    }
 }

@@ -28,10 +28,11 @@ impl Growth {
         self.changed_at = Some(now);
     }
 
-    /// Notes the flight's number of entries, and returns whether to wait for more.
-    pub fn should_wait(&mut self, entries: usize, now: Instant) -> bool {
+    /// Notes the flight's number of entries, and returns whether to wait for more. `idle` is the time since the flight
+    /// was last written: at the first look, as after a failover, all of an old flight's entries seem new.
+    pub fn should_wait(&mut self, entries: usize, idle: Duration, now: Instant) -> bool {
         let before = std::mem::replace(&mut self.entries, entries);
-        if entries > ENTRIES_MAX && entries >= before + BATCH_MIN {
+        if entries > ENTRIES_MAX && entries >= before + BATCH_MIN && idle < QUIET {
             self.batches = Some((self.batches.map_or(now, |(first, _)| first), now));
         }
         self.batches.take_if(|(first, latest)| now >= *latest + QUIET || now >= *first + WAIT_MAX);
@@ -46,7 +47,8 @@ mod tests {
     /// Looks at a flight twice a second.
     fn waits(sizes: impl IntoIterator<Item = usize>) -> Vec<bool> {
         let (mut growth, begun) = (Growth::default(), Instant::now());
-        let look = |(round, entries)| growth.should_wait(entries, begun + Duration::from_millis(500) * round);
+        let at = |round: u32| begun + Duration::from_millis(500) * round;
+        let look = |(round, entries)| growth.should_wait(entries, Duration::ZERO, at(round));
         (0..).zip(sizes).map(look).collect()
     }
 
@@ -68,8 +70,15 @@ mod tests {
     #[test]
     fn a_changed_lookout_ends_the_wait() {
         let (mut growth, now) = (Growth::default(), Instant::now());
-        assert!(growth.should_wait(1024, now));
+        assert!(growth.should_wait(1024, Duration::ZERO, now));
         growth.note_change(now);
-        assert!(!growth.should_wait(2048, now + QUIET));
+        assert!(!growth.should_wait(2048, Duration::ZERO, now + QUIET));
+    }
+
+    #[test]
+    fn an_old_flight_is_not_awaited_at_the_first_look_or_after_one_more_traveller() {
+        let (mut growth, now) = (Growth::default(), Instant::now());
+        assert!(!growth.should_wait(1024, QUIET, now));
+        assert!(!growth.should_wait(1025, Duration::ZERO, now));
     }
 }

@@ -61,6 +61,14 @@ pub(crate) struct Progress {
     growth: Growth,
 }
 
+impl Progress {
+    /// Makes all entries due at once, because they may have missed a change.
+    pub fn restart(&mut self) {
+        self.version = 0;
+        self.growth.note_change(Instant::now());
+    }
+}
+
 /// The entries that a visit screens.
 #[derive(Default)]
 struct Due {
@@ -113,8 +121,9 @@ impl ManifestScreening {
             return Ok(());
         };
         let size = flight.counts.get(Count::Entries) as usize;
+        let idle = Duration::from_millis(self.records.keys().now().since(header.updated.at));
         match visit {
-            Visit::Written if progress.growth.should_wait(size, Instant::now()) => return Ok(()),
+            Visit::Written if progress.growth.should_wait(size, idle, Instant::now()) => return Ok(()),
             Visit::Changed(_) => progress.growth.note_change(Instant::now()),
             _ => {}
         }
@@ -216,5 +225,20 @@ impl ManifestScreening {
             }
         }
         Ok(due)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flight_that_may_have_missed_a_change_does_not_wait_for_a_long_message() {
+        let mut progress = Progress { version: 3, ..Progress::default() };
+        let now = Instant::now();
+        assert!(progress.growth.should_wait(1024, Duration::ZERO, now));
+        progress.restart();
+        assert_eq!(progress.version, 0);
+        assert!(!progress.growth.should_wait(2048, Duration::ZERO, now));
     }
 }

@@ -213,7 +213,9 @@ impl ManifestScreening {
         let has_gone_stale = watch.has_gone_stale(self.watch_set_age());
         if polled.is_none() || has_gone_stale || watch.policies != policies {
             watch.policies = policies;
-            watch.flights.values_mut().for_each(|flight| flight.progress.version = 0);
+            // A new watch's first poll always reports a gap, and has no earlier screening to distrust.
+            let visited = watch.flights.values_mut().filter(|flight| flight.written.is_some());
+            visited.for_each(|flight| flight.progress.restart());
         }
         let review = (watch.reviewed.elapsed() >= REVIEW).then_some(Visit::Review);
         if review.is_some() {
@@ -222,7 +224,7 @@ impl ManifestScreening {
         for visit in &Vec::from_iter(changed.into_iter().chain(review)) {
             for (id, flight) in &mut watch.flights {
                 if !self.visit(node, *id, flight, visit).await {
-                    flight.progress.version = 0;
+                    flight.progress.restart();
                 }
             }
         }

@@ -143,7 +143,7 @@ pub struct Args {
     /// For the phase scale: how many leaders are stopped.
     #[arg(long, default_value_t = 5, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub failovers: u16,
-    /// Directory of sdn.csv, alt.csv and add.csv, for the phases import and memory.
+    /// Directory of sdn.csv, alt.csv and add.csv, for the phases import, memory and targets.
     #[arg(long, value_name = "DIR")]
     pub ofac: Option<PathBuf>,
     /// For the phase chips: a folder for each passport, with sod.bin, dg*.bin and mrz.txt; generated ones if left out.
@@ -160,7 +160,8 @@ pub struct Args {
     #[arg(long, value_name = "DIR", conflicts_with = "data_dir")]
     pub keep: Option<PathBuf>,
     /// For targets and scale: the time after which a row (one measurement) fails and the next one starts. A row of
-    /// targets gets this time for each build, plus 1 ms for each entry of its list or 25 ms for each account.
+    /// targets gets this time for each build, plus 1 ms for each entry of its list, 2 ms for each crossing of a purge
+    /// or 25 ms for each account.
     #[arg(long, default_value_t = 400, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     pub row_timeout: u64,
     /// A row of targets, or national, fails when less than this is free on the clusters' disk.

@@ -137,6 +137,15 @@ fn a_placeholder_among_other_numbers_is_a_remark_and_no_document() {
 }
 
 #[test]
+fn a_passport_number_of_letters_and_zeros_is_a_document() {
+    for number in ["CFGHJKLMN", "C0HX00T0Y", "AB0000000"] {
+        let message = transaction(&[(17, &format!("PP-{number}")), (18, "EK,BO")], &[]);
+        let data = read(&message, "lookout").expect("valid").data.expect("valid");
+        assert_eq!(data["documents"], json!([{"kind": "passport", "number": number}]));
+    }
+}
+
+#[test]
 fn a_fault_names_its_field_and_cause() {
     let (whole, name) = (booking(), (18, "EK,BO"));
     let mut deletes_photograph = Transaction::read(&whole).expect("valid");

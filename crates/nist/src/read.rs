@@ -87,6 +87,13 @@ fn is_placeholder(number: &str) -> bool {
     is_nines || !number.bytes().any(|it| (b'1'..=b'9').contains(&it))
 }
 
+/// The same for a field whose real numbers may consist of letters and zeros alone, as a passport's can.
+fn is_other_placeholder(number: &str) -> bool {
+    let plain = number.replace(|it: char| !it.is_alphanumeric(), "").to_uppercase();
+    ["NONE", "NA", "UNK", "UNKNOWN"].contains(&plain.as_str())
+        || ['0', '9', 'X'].into_iter().any(|filler| plain.chars().all(|it| it == filler))
+}
+
 fn data(transaction: &Transaction<'_>, text: &Record<'_>, is_lookout: bool) -> Result<Data, Error> {
     let mut data = match text.value(DATA) {
         Some(json) => serde_json::from_str(json).map_err(|_| Error::at(2, DATA, "is not a JSON object"))?,
@@ -154,7 +161,7 @@ fn person(text: &Record<'_>, is_lookout: bool) -> Result<Data, Error> {
     let mut placeholders = Vec::new();
     for whole in text.values(OTHER_NUMBERS) {
         let (prefix, number) = whole.split_once('-').unwrap_or(("", whole));
-        if is_placeholder(number) {
+        if is_other_placeholder(number) {
             placeholders.push(whole.replace(char::is_control, " "));
             continue;
         }

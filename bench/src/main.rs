@@ -8,6 +8,7 @@ mod certificates;
 mod clients;
 mod cluster;
 mod error;
+mod external_lanes;
 mod growth;
 mod headroom;
 mod load;

@@ -15,7 +15,6 @@ mod lists;
 pub(crate) mod matching;
 mod ofac;
 mod partial;
-mod partial_officers;
 mod ports;
 mod purge;
 mod saved;

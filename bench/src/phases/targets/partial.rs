@@ -1,14 +1,16 @@
-//! The latency of inspections at the low rate, for officers from whom some crossings are hidden.
+//! The latency of inspections at the low rate, for lanes from which some crossings are hidden.
 //!
-//! They have a cluster of their own, so that their accounts cannot affect the figures of other officers.
+//! They have a cluster of their own, so that their agreement cannot affect the figures of other lanes.
 
 use client::{Client, v1};
 
+use super::Build;
 use super::inspections::{LOW_RATE, border_of, latency, load_border};
-use super::{Build, partial_officers};
 use crate::border::{at_rate, shuffled_calls};
 use crate::clients::client;
+use crate::cluster::NODES;
 use crate::error::BenchError;
+use crate::external_lanes::{self, WITHOUT_LEVEL_ONE};
 use crate::prepared::Recipe;
 use crate::settle::{rest, until_pointed};
 
@@ -31,13 +33,14 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
         Some((cluster, ())) => cluster,
         None => {
             let cluster = build.store.start(&recipe).await?;
-            partial_officers::create(&cluster).await?;
+            external_lanes::create(&cluster).await?;
             load_border(&cluster, args).await?;
             build.store.keep(&recipe, &cluster, &()).await?;
             cluster
         }
     };
-    let (lanes, calls) = (partial_officers::sign_in_all(&cluster).await?, shuffled_calls(args.small_border(), 1));
+    let lanes = (0..NODES).map(|node| external_lanes::client(&cluster, WITHOUT_LEVEL_ONE, node));
+    let (lanes, calls) = (lanes.collect::<Result<Vec<_>, _>>()?, shuffled_calls(args.small_border(), 1));
     let all = crossings_shown(&client(&cluster, 0)?, &calls).await?;
     for lane in &lanes {
         if crossings_shown(lane, &calls).await? >= all {

@@ -114,7 +114,7 @@ pub async fn measure(
     let (home, cold, (warm_up, time)) = (dir.join("timing"), args.timing.timing_cold, args.times());
     note("starting a cluster with a portal");
     let mut cluster = Cluster::start(program, &home, RECORDS_GROUPS, Mode::Portal).await?;
-    callers::admit_lanes(&cluster).await?;
+    crate::external_lanes::create(&cluster).await?;
     import::import(&cluster, "csv", list).await?;
     let (mut rng, mut people, mut prepared) = (Rng::new(args.seed, DOMAIN, 0), People::new(supply), Vec::new());
     for row in args.timing.rows() {

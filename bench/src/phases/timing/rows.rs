@@ -1,4 +1,4 @@
-//! The rows of the timing test: who asks, and what is stored about one name of each pair.
+//! The rows of the timing test. Each defines a caller, and the hidden records of one person in each pair.
 
 use clap::ValueEnum;
 

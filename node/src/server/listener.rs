@@ -24,9 +24,10 @@ use tokio_util::task::TaskTracker;
 use tonic::body::Body;
 use tonic::codegen::http::{Request, Response, header};
 use tonic::server::NamedService;
-use tonic::service::Routes;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
+
+use super::calls::Calls;
 
 /// The interval between health checks.
 const HEALTH_PAUSE: Duration = Duration::from_millis(250);
@@ -86,7 +87,7 @@ async fn dispatch(
 /// Serves peers and clients on one listener until the node stops.
 pub(super) async fn serve(
     mut listener: Box<dyn Listener>,
-    routes: Routes,
+    calls: Calls,
     parts: Arc<Parts>,
     node_health: Arc<Health>,
     clock: Arc<dyn Clock>,
@@ -145,14 +146,14 @@ pub(super) async fn serve(
     let peers = PeerServer::new(PeerService::new(groups))
         .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
-    let routes = routes.add_service(peers).add_service(pipes).add_service(health);
+    let routes = calls.routes().add_service(peers).add_service(pipes).add_service(health);
     let routes = routes.add_service(reflection).add_service(older_reflection);
     // Without this layer, the HTTP library reads the machine's own clock for the `Date` header.
     let date_header = tower::util::MapResponseLayer::new(move |mut response: Response<_>| {
         response.headers_mut().insert(header::DATE, http::date_header(clock.now()));
         response
     });
-    let server = tonic::transport::Server::builder().layer(date_header).layer(small_unless_from_a_node);
+    let server = tonic::transport::Server::builder().layer(date_header).layer(calls).layer(small_unless_from_a_node);
     // Without TLS, browsers use only HTTP/1.1. Accepting it would let any web page reach an unauthenticated node on
     // loopback.
     #[cfg(feature = "rocksdb")]

@@ -1,5 +1,6 @@
 //! Configures, starts and stops a node.
 
+mod calls;
 #[cfg(feature = "rocksdb")]
 pub mod clock;
 #[cfg(feature = "rocksdb")]

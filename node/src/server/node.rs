@@ -424,8 +424,7 @@ impl Node {
             stopping: stopping.clone(),
             keepers: keepers.clone(),
         };
-        let Services { core, admin, lanes, routes } =
-            Services::start(&parts, &tasks, &node_caller, options.relays_from);
+        let Services { core, admin, lanes, calls } = Services::start(&parts, &tasks, &node_caller, options.relays_from);
         lanes_of_host.get_or_init(|| lanes);
         if options.runs_self_test {
             tasks.spawn(
@@ -461,7 +460,7 @@ impl Node {
         tasks.spawn(level::keep(groups.clone(), identity.clone(), env.storage.clone(), stopping.clone()).boxed());
         let server_failure = Arc::new(OnceLock::new());
         let clock = env.clock.clone();
-        tasks.spawn(serve(listener, routes, parts.clone(), health.clone(), clock, server_failure.clone()).boxed());
+        tasks.spawn(serve(listener, calls, parts.clone(), health.clone(), clock, server_failure.clone()).boxed());
         if let Some(http) = http {
             tasks.spawn(admin.overview.keep_measuring(stopping.clone()));
             tasks.spawn(http::serve(http, admin.watch, stopping.clone()));

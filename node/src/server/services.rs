@@ -1,21 +1,21 @@
-//! Builds the services of all crates, starts their background tasks, and routes calls to them.
+//! Builds the services of all crates, and starts their background tasks.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use model::command::envelope::Caller;
 use node_core::services::primary::relay::LaneRelay;
 use node_core::services::requests::v1::Servers;
 use node_core::services::{Core, Parts};
 use tokio_util::task::TaskTracker;
-use tonic::service::Routes;
+
+use super::calls::Calls;
 
 pub(super) struct Services {
     pub core: Core,
     pub admin: node_admin::Services,
     pub lanes: Arc<LaneRelay>,
-    pub routes: Routes,
+    pub calls: Calls,
 }
 
 impl Services {
@@ -119,17 +119,6 @@ impl Services {
             watch: admin.watch.watch_server(),
             work: cases.work.work_server(),
         });
-        let groups = parts.groups.clone();
-        let service = tower::service_fn(move |request: axum::extract::Request| {
-            let members = request.headers().contains_key(proto::metadata::MEMBERS).then(|| groups.clone());
-            servers.route(request.map(tonic::body::Body::new)).map(move |mut answer| {
-                if let Some(groups) = members {
-                    node_admin::discovery::name_members(&groups, answer.headers_mut());
-                }
-                Ok(answer)
-            })
-        });
-        // All services share one fallback route, because the server copies its routes for every connection.
-        Self { core, admin, lanes, routes: axum::Router::new().fallback_service(service).into() }
+        Self { core, admin, lanes, calls: Calls { servers, groups: parts.groups.clone() } }
     }
 }

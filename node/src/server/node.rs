@@ -256,7 +256,8 @@ impl Node {
         }
         tasks.spawn(metrics.vitals.clone().keep(groups.clone(), config.disk_reserve, stopping.clone()).boxed());
         if let Some(gauges) = env.gauges.clone() {
-            tasks.spawn(metrics.vitals.clone().keep_reading(gauges, env.work, stopping.clone()).boxed());
+            let reading = metrics.vitals.clone().keep_reading(groups.clone(), gauges, env.work, stopping.clone());
+            tasks.spawn(reading.boxed());
         }
         let started = Started {
             pipeline: pipeline.clone(),

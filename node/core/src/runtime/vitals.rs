@@ -10,13 +10,16 @@ use prometheus::{IntCounter, IntGauge, IntGaugeVec};
 use raft::group::Group;
 use raft::groups::Groups;
 use raft::metrics::Registry;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 use crate::runtime::env::{Gauges, Work};
 
 /// The interval between checks.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A check follows each reading of the gauges by this time. Both fall on heartbeats, when the node is awake anyway.
+const CHECK_DELAY: Duration = Duration::from_millis(250);
 
 /// The pause after a failed leadership transfer, since each attempt blocks its group's writes.
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
@@ -90,7 +93,7 @@ impl Vitals {
     }
 
     /// Reads the gauges until the node stops. It is a separate task, because a hung device can block it.
-    pub async fn keep_reading(self, gauges: Arc<dyn Gauges>, work: Work, stopping: CancellationToken) {
+    pub async fn keep_reading(self, groups: Groups, gauges: Arc<dyn Gauges>, work: Work, stopping: CancellationToken) {
         let read = async {
             loop {
                 let (gauges, before) = (gauges.clone(), self.0.accepted.load(Ordering::Relaxed));
@@ -108,7 +111,7 @@ impl Vitals {
                     self.0.used.with_label_values(&[resource]).set(usage.used as i64);
                     self.0.limit.with_label_values(&[resource]).set(i64::try_from(usage.limit).unwrap_or(i64::MAX));
                 }
-                tokio::time::sleep(CHECK_INTERVAL).await;
+                groups.pause(CHECK_INTERVAL).await;
             }
         };
         stopping.run_until_cancelled(read).await;
@@ -147,7 +150,7 @@ impl Vitals {
                 {
                     failed = Some(Instant::now());
                 }
-                groups.pause(CHECK_INTERVAL).await;
+                sleep_until(groups.pause(CHECK_INTERVAL).deadline() + CHECK_DELAY).await;
             }
         };
         stopping.run_until_cancelled(examine).await;

@@ -91,7 +91,8 @@ impl IndexKeeper {
                     stopping.run_until_cancelled(sleep(begun.elapsed() * PAUSE_FACTOR)).await;
                 }
             }
-            stopping.run_until_cancelled(sleep(if has_more { Duration::from_millis(1) } else { TICK })).await;
+            let pause = if has_more { sleep(Duration::from_millis(1)) } else { self.indexes.groups.pause(TICK) };
+            stopping.run_until_cancelled(pause).await;
         }
     }
 

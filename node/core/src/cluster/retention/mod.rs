@@ -33,7 +33,7 @@ use raft::groups::Groups;
 use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
 use raft::remote::Shard;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use crate::audit::Pipeline;
@@ -124,7 +124,8 @@ impl RetentionWorker {
             let powers = applied.borrow_and_update().powers;
             match Box::pin(self.step(duty, &mut memory)).await {
                 Ok(rest) => {
-                    if timeout(rest, applied.wait_for(|now| now.powers != powers)).await.is_ok_and(|it| it.is_err()) {
+                    let end = if rest.is_zero() { Instant::now() } else { self.groups.pause(rest).deadline() };
+                    if timeout_at(end, applied.wait_for(|now| now.powers != powers)).await.is_ok_and(|it| it.is_err()) {
                         return;
                     }
                 }

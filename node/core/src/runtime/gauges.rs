@@ -15,6 +15,7 @@ use rustix::process::{Resource, getrlimit};
 use crate::runtime::env::Gauges;
 
 const CGROUPS: &str = "/sys/fs/cgroup";
+const DESCRIPTORS: &str = "/proc/self/fd";
 
 /// By default, storage takes this fraction (1/n) of a node's memory. The search index needs more, and the page cache
 /// serves what the block cache misses.
@@ -74,7 +75,11 @@ fn memory() -> Option<Use> {
 
 fn descriptors() -> Option<Use> {
     let limit = getrlimit(Resource::Nofile).current?;
-    let used = match fs::read_dir("/proc/self/fd") {
+    // From Linux 6.2, the folder's size is the count. A listing takes time for each open connection.
+    if let Ok(used @ 1..) = fs::metadata(DESCRIPTORS).map(|folder| folder.len()) {
+        return Some(Use { used: used.min(limit), limit });
+    }
+    let used = match fs::read_dir(DESCRIPTORS) {
         Ok(open) => open.count() as u64,
         // Counting descriptors needs a free one.
         Err(error) => (Errno::from_io_error(&error) == Some(Errno::MFILE)).then_some(limit)?,
@@ -90,5 +95,13 @@ mod tests {
     fn storage_memory_follows_the_machine_between_a_floor_and_a_ceiling() {
         assert_eq!([0, 1 << 30, 4 << 30, 8 << 30, u64::MAX].map(storage_share_mib), [48, 48, 128, 256, 320]);
         assert_eq!(storage_memory_mib(NonZeroU64::MAX), 48);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn open_files_count_as_used_descriptors() {
+        let files = Vec::from_iter((0..100).map(|_| fs::File::open("/dev/null").expect("opens")));
+        let Use { used, limit } = descriptors().expect("counted");
+        assert!((files.len() as u64..limit).contains(&used), "{used} of {limit}");
     }
 }

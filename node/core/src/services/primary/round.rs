@@ -10,7 +10,7 @@ use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
 use model::cluster::time::Hold;
 use model::identity::licence::LicenceKind;
-use model::records::crossing::Wanted;
+use model::records::crossing::{Crossing, Wanted};
 use model::records::record::StoredRecord;
 use model::records::travel_document::ShownDocument;
 use model::screening::verdict::history_flags;
@@ -107,12 +107,16 @@ fn may_have_others(list: &List, listed: &Listed, found: &[VisibleCrossing]) -> b
 }
 
 /// Moves `others`, the crossings that a traveller made with other documents, into `found` if they raise a further flag.
-fn add_if_flagged(found: &mut Vec<VisibleCrossing>, others: &mut Vec<VisibleCrossing>, now: UnixMillis) {
+fn add_if_flagged(
+    groups: &Groups,
+    found: &mut Vec<VisibleCrossing>,
+    others: &mut Vec<VisibleCrossing>,
+    now: UnixMillis,
+) {
     others.retain(|other| found.iter().all(|it| it.header.id != other.header.id));
-    let flags = |others: &[VisibleCrossing]| {
-        history_flags(&Vec::from_iter(found.iter().chain(others).map(|it| (it.header.created.at, &it.crossing))), now)
-    };
-    if !flags(others).is_subset(&flags(&[])) {
+    let all = Vec::from_iter(found.iter().chain(others.iter()).map(|it| (it.header.created.at, &it.crossing)));
+    let now = history_time(groups, now, &all);
+    if !history_flags(&all, now).is_subset(&history_flags(&all[..found.len()], now)) {
         found.append(others);
         found.sort_by_key(|it| Reverse(it.header.created.at));
     }
@@ -145,9 +149,14 @@ struct Reader<'a> {
     padding: &'a Padding,
 }
 
+/// Whether crossings raise a flag at any reference time. At time zero every crossing counts as recent.
+fn may_raise_flag(crossings: &[(UnixMillis, &Crossing)]) -> bool {
+    !history_flags(crossings, UnixMillis(0)).is_empty()
+}
+
 /// The reference time for recent crossings. An unconfirmed clock jump must not make a refusal or referral look old.
-pub(super) fn history_time<T>(groups: &Groups, now: UnixMillis, crossings: &[T]) -> UnixMillis {
-    match (!crossings.is_empty()).then(|| groups.time_hold()) {
+pub(super) fn history_time(groups: &Groups, now: UnixMillis, crossings: &[(UnixMillis, &Crossing)]) -> UnixMillis {
+    match may_raise_flag(crossings).then(|| groups.time_hold()) {
         Some(Ok(Some(Hold::Unconfirmed(marked)))) => now.min(marked),
         _ => now,
     }
@@ -317,8 +326,7 @@ impl RoundReader {
                 let mut others = Vec::new();
                 read =
                     read.and(Box::pin(self.visible_history(reader, &round, person, list, listed, &mut others)).await);
-                let now = history_time(&self.groups, admitted.at, &others);
-                add_if_flagged(&mut found, &mut others, now);
+                add_if_flagged(&self.groups, &mut found, &mut others, admitted.at);
                 if let Some(rows) = stays.get_mut(crossings.len()) {
                     rows.other_crossings = others;
                 }
@@ -468,9 +476,37 @@ impl RoundReader {
 
 #[cfg(test)]
 mod tests {
-    use model::base::ids::Token;
+    use model::base::ids::{PortId, RequestId, Token};
+    use model::records::crossing::{Direction, Mode};
 
     use super::*;
+
+    #[test]
+    fn the_reference_time_matters_for_a_refusal_or_referral_of_any_age() {
+        for (disposition, expected) in [("admitted", false), ("refused", true), ("referred", true)] {
+            let crossing = Crossing {
+                encounter: RequestId::default(),
+                place: 1,
+                port: PortId::new("2404").expect("a port"),
+                lane: "1".into(),
+                direction: Direction::Inbound,
+                mode: Mode::Land,
+                name: None,
+                birth_date: None,
+                nationality: None,
+                document: None,
+                plate: None,
+                conveyance: None,
+                disposition: disposition.into(),
+                class_of_admission: None,
+                referral: None,
+                comment: None,
+            };
+            for at in [0, 1_800_000_000_000, u64::MAX] {
+                assert_eq!(may_raise_flag(&[(UnixMillis(at), &crossing)]), expected, "{disposition} at {at}");
+            }
+        }
+    }
 
     #[test]
     fn an_island_waits_for_no_list_of_documents() {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::base::ids::Token;
 use model::cluster::feature::Feature;
 use model::records::case::{Case, CaseFile, CaseKey, Person};
+use model::records::crossing::Way;
 use model::records::record::{Draft, RecordHeader, RecordKind};
 use proto::convert::cases::person_to;
 use proto::v1;
@@ -20,7 +21,12 @@ impl Records {
 
     /// The lookup tokens by which a lane finds a person's I-94s.
     pub fn stay_tokens(&self, person: &Person) -> Vec<Token> {
-        person.ways().iter().chain(&person.family_way()).map(|way| self.case_token(&CaseKey::traveller(way))).collect()
+        self.stay_tokens_with(person, person.family_way())
+    }
+
+    /// Like [`Self::stay_tokens`], for a caller that already has the person's [`Person::family_way`].
+    pub(crate) fn stay_tokens_with(&self, person: &Person, family: Option<Way>) -> Vec<Token> {
+        person.ways().iter().chain(&family).map(|way| self.case_token(&CaseKey::traveller(way))).collect()
     }
 
     /// Encrypts a case. A case without an annex is stored in the original format, which earlier releases read.

@@ -261,12 +261,13 @@ impl RoundReader {
         let (has_crossings, limit) = (has_dataset(admitted, CROSSINGS), CROSSINGS_AT_THE_LANE_MAX);
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
-        let mut lists = Vec::new();
+        let (mut lists, mut families) = (Vec::new(), Vec::new());
         let mut criteria = Vec::from_iter(all.iter().map(|wanted| (wanted, None)));
         for (input, person) in party.all().zip(&people) {
             let is_visitor = person.is_some() && !self.stays.is_citizen(&input.presented);
             let family = if is_visitor { person_of(&input.presented).family_way() } else { None };
-            criteria.extend(person.as_ref().map(|person| (person, family)));
+            criteria.extend(person.as_ref().map(|person| (person, family.clone())));
+            families.push(family);
         }
         for (wanted, family) in criteria {
             let ways = BTreeSet::from_iter(wanted.ways().into_iter().chain(family).filter(|_| has_crossings));
@@ -289,8 +290,8 @@ impl RoundReader {
         }
         let (manifests, mut stays, mut has_stay_list) = (lists.len(), Vec::new(), Vec::new());
         let has_level = self.pointers.has_level();
-        for (index, input) in party.travellers.iter().enumerate() {
-            let list = has_level.then(|| self.stays.lane_list(admitted, &input.presented)).flatten();
+        for (index, (input, family)) in party.travellers.iter().zip(families).enumerate() {
+            let list = has_level.then(|| self.stays.lane_list(admitted, &input.presented, family)).flatten();
             has_stay_list.push(list.is_some());
             lists.extend(list);
             stays.push(StayRows { visa: party.visas.get(index).cloned().flatten(), ..StayRows::default() });

@@ -11,7 +11,7 @@ use model::identity::number::normalise_number;
 use model::identity::ssn;
 use model::records::admission::is_entry;
 use model::records::case::Day;
-use model::records::crossing::Direction;
+use model::records::crossing::{Direction, Way};
 use model::records::record::{Dataset, StoredRecord};
 use model::records::stay_limit::StayLimit;
 use model::records::travel_document::{ShownDocument, TravelDocumentKind};
@@ -179,12 +179,13 @@ fn first_day(date: PartialDate) -> Option<Day> {
 
 impl StayReader {
     /// The list of a traveller's I-94s for the first round. It is cheap for a traveller without I-94s, because groups
-    /// can tell that from memory.
-    pub(crate) fn lane_list(&self, admitted: &Admitted, presented: &Presented) -> Option<List> {
+    /// can tell that from memory. `family` is the traveller's `family_way`, if the caller has already computed it.
+    pub(crate) fn lane_list(&self, admitted: &Admitted, presented: &Presented, family: Option<Way>) -> Option<List> {
         if self.is_citizen(presented) || !has_dataset(admitted, Dataset::Niis) {
             return None;
         }
-        let tokens = self.records.stay_tokens(&person_of(presented));
+        let person = person_of(presented);
+        let tokens = self.records.stay_tokens_with(&person, family.or_else(|| person.family_way()));
         let list = List { dataset: Dataset::Niis, tokens, after: None, limit: FIRST_READ, is_by_document: false };
         (!list.tokens.is_empty()).then_some(list)
     }

@@ -107,7 +107,8 @@ impl Pointers {
         for share in routing.shares() {
             if !reach.missing.contains(&share.id()) && reading.needs_any(share) {
                 called.push(share.id());
-                calls.push(reach.within(query_group(&routing, share, reading, has_level)));
+                // Boxed, or the future would be copied into `within`, `calls` and `join_all` in turn.
+                calls.push(reach.within(Box::pin(query_group(&routing, share, reading, has_level))));
             }
         }
         let answers = join_all(calls).await;

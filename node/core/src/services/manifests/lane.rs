@@ -1,8 +1,9 @@
 //! Finds the manifest entry of a traveller at a lane, or of a crossing (F57).
 
 use model::access::function::Function;
-use model::base::ids::RecordId;
+use model::base::ids::{GroupId, RecordId};
 use model::base::time::UnixMillis;
+use model::cluster::feature::Feature;
 use model::records::case::{CaseKey, Day, Person};
 use model::records::crossing::{Crossing, DocumentUsed, Mode};
 use model::records::record::StoredRecord;
@@ -131,7 +132,7 @@ impl ManifestReader {
 
     fn has_lane_manifests(&self, admitted: &Admitted) -> bool {
         let has_dataset = admitted.authorised.as_ref().is_none_or(|on| on.known.principal.datasets.contains(&APIS));
-        has_dataset && self.has_manifests().unwrap_or(false)
+        has_dataset && self.groups.get(GroupId::Directory).is_ok_and(|it| it.machine().level().has(Feature::Manifests))
     }
 
     /// What a lane reads for [`Self::match_manifest`], if anything.

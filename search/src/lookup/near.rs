@@ -164,7 +164,16 @@ impl Near<'_> {
     /// The matches of a word when split in two, and by its initial.
     fn split_and_initial_matches(&self, word: &Word) -> Matches {
         let held = |folded: &[u8]| Some(self.dictionary.with_folded(folded)).filter(|found| !found.is_empty());
-        let apart = word.parts.pairs().filter_map(|(one, other)| Some((held(one)?, held(other)?))).collect();
+        // Short parts are often words and long ones rarely, so the longer part rules a split out sooner.
+        let apart = word.parts.pairs().filter_map(|(one, other)| {
+            if one.len() < other.len() {
+                let second = held(other)?;
+                Some((held(one)?, second))
+            } else {
+                Some((held(one)?, held(other)?))
+            }
+        });
+        let apart = apart.collect();
         let initial = word.asked.token.text.get(..1).filter(|first| first.as_bytes()[0].is_ascii_lowercase());
         let initial = initial.filter(|initial| word.begins_with(initial));
         Matches { apart, initial: initial.and_then(|initial| self.dictionary.number(initial)), ..Matches::default() }
@@ -185,5 +194,17 @@ mod tests {
         let query = &PreparedQuery::new(&query, tables);
         let near = Near { query, dictionary, segments: Vec::new(), tables, still_wanted: &|| true };
         assert!(near.alone(&query.readings[0], 1) == Alone::Close);
+    }
+
+    #[test]
+    fn a_split_word_keeps_its_halves_in_order_whichever_is_longer() {
+        let (tables, mut dictionary) = (Tables::shared(), Dictionary::default());
+        dictionary.add(&["krav", "dumzelit"], tables);
+        for (name, first, second) in [("Kravdumzelit", 0, 1), ("Dumzelitkrav", 1, 0)] {
+            let query = &PreparedQuery::new(&Query { name: Some(name.into()), ..Query::default() }, tables);
+            let near = Near { query, dictionary: &dictionary, segments: Vec::new(), tables, still_wanted: &|| true };
+            let apart = near.split_and_initial_matches(&query.readings[0].words[0]).apart;
+            assert!(apart.contains(&(vec![first], vec![second])), "{name}: {apart:?}");
+        }
     }
 }

@@ -92,13 +92,14 @@ impl Near<'_> {
         });
         let mut near: Vec<Vec<WordId>> = near.collect::<Option<_>>()?;
         // Most near words fail the comparison, so each finished query word saves work for the later ones.
-        let mut order: Vec<_> = (0..all.len()).map(|at| (self.alone(reading, at), near[at].len(), at)).collect();
+        let with_near = (0..all.len()).filter(|at| !near[*at].is_empty());
+        let mut order: Vec<_> = with_near.map(|at| (self.alone(reading, at), near[at].len(), at)).collect();
         order.sort_unstable();
         for (alone, _, at) in order {
             (self.still_wanted)().then_some(())?;
             let mut candidates = std::mem::take(&mut near[at]);
             all[at].near = candidates.clone();
-            if alone != Alone::Any && !candidates.is_empty() {
+            if alone != Alone::Any {
                 let apart =
                     all.iter().flat_map(|matches| &matches.apart).flat_map(|(one, other)| one.iter().chain(other));
                 let initials = all.iter().flat_map(|matches| &matches.initial);

@@ -3,6 +3,7 @@
 //! Each name is one search, scored with the date and the nationality that agree best. So the work grows with the number
 //! of values, not with their combinations.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -230,7 +231,11 @@ impl Entity {
         // An unreadable or future date could be any date.
         let mut may_be_undated = dates.iter().any(|date| date.fault.is_some());
         for date in dates.iter().filter(|date| date.fault.is_none()) {
-            let read = reader.read(Input { birth_date: date.text, ..main })?;
+            // The main name has already been read with the first date.
+            let read = match names.first().and_then(|name| name.read.as_ref()).filter(|_| date.text == birth_date) {
+                Some(read) => Cow::Borrowed(read),
+                None => Cow::Owned(reader.read(Input { birth_date: date.text, ..main })?),
+            };
             reader.warn(&read.warnings);
             may_be_undated |= read.probes().any(|probe| probe.query.birth_date.is_none());
             alternatives.birth_dates.extend(read.probes().filter_map(|probe| probe.query.birth_date));

@@ -98,15 +98,18 @@ pub fn of(record: &LookoutRecord, lookout: &Lookout, with_source_id: bool) -> Va
         Some(id) => (id, Vec::from_iter(source::referents(record, lookout).chain([record.id.as_str()]))),
         None => (record.id.clone(), Vec::from_iter(source::referents(record, lookout))),
     };
-    json!({
-        "id": id, "caption": caption, "schema": schema, "properties": values,
+    let mut entity = json!({
+        "id": id, "caption": caption, "schema": schema, "properties": null,
         "datasets": [dataset_of(&record.source)], "referents": referents, "target": true,
         "first_seen": created, "last_seen": updated, "last_change": updated,
         "portcullis": {
             "id": record.id, "action": lookout.action, "source_ref": record.source_ref, "version": record.version, "owner": record.owner,
             "level": record.level, "stage": record.life.as_ref().map_or("approved", |life| &life.stage),
         },
-    })
+    });
+    // `json!` would copy the values.
+    entity["properties"] = Value::from_iter(values);
+    entity
 }
 
 /// An entity's properties. A value for which its schema has no property is added to `notes`.

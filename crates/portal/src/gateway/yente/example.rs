@@ -6,7 +6,7 @@ use client::v1::{Particulars, ScreenEntityRequest};
 use model::base::limits::{BIRTH_PLACES_MAX, NAME_CHARS_MAX};
 use model::identity::country;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::filter::{Subjects, subjects_of};
 use crate::gateway::problem::Problem;
@@ -238,7 +238,13 @@ impl Example {
             .chain(unknown)
             .chain(unused)
             .collect();
-        let echo = json!({ "id": self.id, "schema": self.schema, "properties": properties.read, "ignored": ignored });
+        // `json!` would copy the values.
+        let echo = Value::from_iter([
+            ("id", Value::from(self.id)),
+            ("schema", Value::from(self.schema)),
+            ("properties", Value::from_iter(properties.read)),
+            ("ignored", Value::from(ignored)),
+        ]);
         Ok(Query { subjects, request, particulars, echo })
     }
 }

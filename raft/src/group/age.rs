@@ -64,6 +64,11 @@ impl WeakGroup {
         group.0.machine.pace().is_spare(member, group.0.router.me(), voters.iter().copied().map(NodeId))
     }
 
+    /// When this node next sends the heartbeats of its groups.
+    pub fn next_heartbeat(&self) -> Option<Instant> {
+        self.upgrade().map(|group| group.shared().next_beat(group.shared().heartbeat))
+    }
+
     /// Whether proposals wait for the next batch.
     pub fn has_queued_proposals(&self) -> bool {
         let running = self.upgrade().map(|group| group.running());

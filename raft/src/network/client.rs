@@ -39,9 +39,6 @@ const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
 /// snapshot are kept meanwhile.
 const INSTALL_ROUNDS: usize = 36;
 
-/// How long the leader may delay sending a new commit index to an audit follower, which then applies entries in
-/// batches. No response to a client waits for that follower to apply them.
-const AUDIT_LAG: Duration = Duration::from_millis(100);
 /// Lookouts and revocations must take effect on followers at once. Their commit index waits, for this long at most, only
 /// for proposals that are already queued.
 const BUSY_COMMIT_DELAY: Duration = Duration::from_millis(5);
@@ -289,11 +286,12 @@ impl Follower for GroupNetwork {
         self.machine.level().has(Feature::Pipes)
     }
 
-    fn commit_delay(&self) -> Duration {
+    fn held_until(&self) -> Option<Instant> {
+        let group = self.group.get()?;
         match self.id() {
-            GroupId::Audit(_) => AUDIT_LAG,
-            _ if self.group.get().is_some_and(WeakGroup::has_queued_proposals) => BUSY_COMMIT_DELAY,
-            _ => Duration::ZERO,
+            // No response to a client waits for an audit follower to apply entries.
+            GroupId::Audit(_) => group.next_heartbeat(),
+            _ => group.has_queued_proposals().then(|| Instant::now() + BUSY_COMMIT_DELAY),
         }
     }
 

@@ -1,8 +1,6 @@
 //! Pipelined replication to one follower: small appends are sent without waiting for the replies to earlier ones.
 //! Appends that no response depends on are held back and merged with later ones.
 
-use std::time::Duration;
-
 use futures_util::stream::{BoxStream, FuturesOrdered, unfold};
 use futures_util::{FutureExt, Stream, StreamExt};
 use openraft::EntryPayload;
@@ -27,13 +25,13 @@ pub(super) type Answer = Result<AppendResult<Config>, RPCError<Config>>;
 pub(super) trait Follower: Send + Sync {
     /// Whether small appends reach it in order.
     fn is_piped(&self) -> bool;
-    /// How long a new commit index may wait for entries to carry it.
-    fn commit_delay(&self) -> Duration;
-    /// Present for a group whose followers may lag by [`Self::commit_delay`]. They are told the commit index only that
-    /// often, and so apply entries in batches.
+    /// Until when a new commit index may wait for entries to carry it. None if it may not wait.
+    fn held_until(&self) -> Option<Instant>;
+    /// Present for a group whose followers may lag until [`Self::held_until`]. They are told the commit index only
+    /// then, and so apply entries in batches.
     fn pace(&self) -> Option<&Pace>;
     /// Whether a quorum is expected without this follower. If so, and the group has a [`Pace`], its entries may be held
-    /// back for [`Self::commit_delay`].
+    /// back until [`Self::held_until`].
     fn is_spare(&self) -> bool;
     /// `overlaps`: earlier appends are still unanswered.
     fn send(&self, append: Append, overlaps: bool) -> BoxFuture<'_, Answer>;
@@ -107,10 +105,17 @@ async fn until_due(held: &mut Option<Held>, pace: Option<&Pace>) -> Option<()> {
             }
         }
     };
+    let reached = async {
+        sleep_until(due).await;
+        if pace.is_some() {
+            // A heartbeat is due too. If it goes first, both share a write, and its reply does not wait for a sync.
+            tokio::task::yield_now().await;
+        }
+    };
     tokio::select! {
         biased;
         Some(()) = called => {}
-        () = sleep_until(due) => {}
+        () = reached => {}
     }
     Some(())
 }
@@ -123,7 +128,7 @@ struct Window<'a> {
     next: Option<Append>,
     /// At most one of `held` and `next` is set.
     held: Option<Held>,
-    /// The commit index that was last sent, and when.
+    /// The commit index that was last sent, and until when a newer one may wait.
     sent_commit: Option<(Option<LogId>, Instant)>,
     in_flight: FuturesOrdered<BoxFuture<'a, Sent>>,
     bytes: usize,
@@ -175,16 +180,14 @@ impl Window<'_> {
         }
         // Subscribe before consulting the pace, so that no send request is missed in between.
         let send_requests = send_requests.or_else(|| self.follower.pace().map(Pace::send_requests));
-        let delay = self.delay_of(&append);
-        match delay.is_zero() {
-            true => self.next = Some(append),
-            false => {
-                self.held = Some(Held { append, due: due.unwrap_or_else(|| Instant::now() + delay), send_requests })
-            }
+        match self.due_of(&append) {
+            None => self.next = Some(append),
+            Some(latest) => self.held = Some(Held { append, due: due.unwrap_or(latest), send_requests }),
         }
     }
 
-    fn delay_of(&self, append: &Append) -> Duration {
+    /// When an append must be sent. None: at once.
+    fn due_of(&self, append: &Append) -> Option<Instant> {
         let is_command = |entry: &Entry| matches!(entry.payload, EntryPayload::Normal(_));
         let may_wait = match self.follower.pace() {
             None => append.entries.is_empty(),
@@ -195,7 +198,7 @@ impl Window<'_> {
                 has_room && append.entries.iter().all(is_command) && self.follower.is_spare()
             }
         };
-        if may_wait { self.follower.commit_delay() } else { Duration::ZERO }
+        if may_wait { self.follower.held_until() } else { None }
     }
 
     /// Keeps the previous commit index in an append until the next is due. This applies only while the append has
@@ -205,10 +208,8 @@ impl Window<'_> {
         let may_wait = !append.entries.is_empty() && append.leader_commit < append.last_log_id() && !pace.is_prompt();
         match self.sent_commit {
             Some((sent_commit, _)) if sent_commit == append.leader_commit => {}
-            Some((sent_commit, at)) if may_wait && at.elapsed() < self.follower.commit_delay() => {
-                append.leader_commit = sent_commit
-            }
-            _ => self.sent_commit = Some((append.leader_commit, Instant::now())),
+            Some((sent_commit, until)) if may_wait && Instant::now() < until => append.leader_commit = sent_commit,
+            _ => self.sent_commit = self.follower.held_until().map(|until| (append.leader_commit, until)),
         }
     }
 
@@ -230,6 +231,7 @@ impl Window<'_> {
 mod tests {
     use std::sync::Mutex;
     use std::sync::atomic::{AtomicBool, Ordering};
+    use std::time::Duration;
 
     use futures_util::stream;
     use tokio::sync::oneshot;
@@ -243,6 +245,8 @@ mod tests {
     struct Scripted {
         is_unpiped: bool,
         delay: Duration,
+        /// Replaces the delay.
+        beat: Option<Instant>,
         pace: Option<Pace>,
         is_spare: AtomicBool,
         received: Mutex<Vec<Received>>,
@@ -252,8 +256,8 @@ mod tests {
         fn is_piped(&self) -> bool {
             !self.is_unpiped
         }
-        fn commit_delay(&self) -> Duration {
-            self.delay
+        fn held_until(&self) -> Option<Instant> {
+            self.beat.or((!self.delay.is_zero()).then_some(Instant::now() + self.delay))
         }
         fn pace(&self) -> Option<&Pace> {
             self.pace.as_ref()
@@ -373,6 +377,15 @@ mod tests {
             assert_eq!(soon.is_empty(), number == 0);
             assert_eq!([soon, sent_within(&mut answers, &follower, PERIOD * 3).await].concat(), [(1, 2, 3)]);
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_batch_goes_on_the_beat_however_late_it_began() {
+        let follower = Scripted { beat: Some(Instant::now() + PERIOD), ..paced(true) };
+        tokio::time::sleep(PERIOD / 2).await;
+        let mut answers = replicate(&follower, appends(&[1, 0, 1, 0]).chain(stream::pending()));
+        assert_eq!(sent_within(&mut answers, &follower, PERIOD / 4).await, [(0, 1, 0)]);
+        assert_eq!(sent_within(&mut answers, &follower, PERIOD / 2).await, [(1, 1, 2)]);
     }
 
     #[tokio::test(start_paused = true)]

@@ -11,6 +11,7 @@ mod beat;
 pub mod clock;
 mod compat;
 pub mod error;
+mod flush;
 pub mod group;
 pub mod groups;
 pub mod incarnation;
@@ -29,7 +30,7 @@ pub mod storage;
 mod succession;
 mod types;
 
-pub use log_store::FLUSH_QUEUE_MAX;
+pub use flush::FLUSH_QUEUE_MAX;
 #[doc(hidden)]
 pub use mirror::{Followed, MirrorClient};
 pub use types::{Position, Seeded, StoredEntry, StoredLogId, StoredPayload, StoredVote};

@@ -1,6 +1,6 @@
-//! The logs and votes of all groups in one store, and the worker that lets their appends share an fsync.
+//! The logs and votes of all groups in one store.
 //!
-//! The sync rule: an append is acknowledged, or a vote answered, only after a `Store::sync` that started after the
+//! The sync rule: an append is acknowledged, or a vote answered, only after a sync that started after the
 //! write has returned. One sync covers the concurrent appends of all groups.
 
 use std::collections::BTreeMap;
@@ -16,15 +16,12 @@ use model::base::ids::GroupId;
 use model::base::known_bugs::{KnownBug, planted};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
-use tokio::sync::{mpsc, oneshot};
-use tokio::time::Instant;
 
+use crate::flush::Flusher;
 use crate::metrics::LogMetrics;
 use crate::storage::{Op, StorageError, Store, keys};
 use crate::types::{Config, Entry, LogId, StoredLogId, StoredVote, Vote, decode_entry, encode_entry};
 
-/// The maximum number of appends and votes waiting for a sync. Beyond it, openraft waits.
-pub const FLUSH_QUEUE_MAX: usize = 4_096;
 /// The maximum bytes of entries that one read returns for replication or apply.
 const READ_BYTES_MAX: usize = 1024 * 1024;
 /// The maximum number of a group's newest entries kept in memory.
@@ -32,34 +29,17 @@ const RECENT_ENTRIES_MAX: usize = 512;
 /// The maximum total size of those entries.
 const RECENT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-enum Waiting {
-    Append(IOFlushed<Config>),
-    Sync(oneshot::Sender<io::Result<()>>),
-}
-
 /// All logs of a node.
 #[derive(Clone)]
 pub struct Logs {
     store: Arc<dyn Store>,
-    flush: mpsc::Sender<Waiting>,
-    sync_times: Arc<Mutex<SyncTimes>>,
-}
-
-/// How long syncs take.
-#[derive(Default)]
-struct SyncTimes {
-    under_way: Option<Instant>,
-    /// The longest sync since it was last read.
-    longest: Duration,
+    flusher: Arc<Flusher>,
 }
 
 impl Logs {
     /// Starts the flush worker over a store. It ends when the last log is dropped.
     pub fn start(store: Arc<dyn Store>, metrics: LogMetrics) -> Self {
-        let (flush, waiting) = mpsc::channel(FLUSH_QUEUE_MAX);
-        let sync_times = Arc::<Mutex<SyncTimes>>::default();
-        tokio::spawn(flush_worker(store.clone(), waiting, sync_times.clone(), metrics));
-        Self { store, flush, sync_times }
+        Self { flusher: Arc::new(Flusher::start(store.clone(), metrics)), store }
     }
 
     /// The store.
@@ -69,9 +49,7 @@ impl Logs {
 
     /// The longest sync since the last call, including one in progress.
     pub fn longest_sync(&self) -> Duration {
-        let mut sync_times = self.sync_times.lock().unwrap_or_else(PoisonError::into_inner);
-        std::mem::take(&mut sync_times.longest)
-            .max(sync_times.under_way.map(|begun| begun.elapsed()).unwrap_or_default())
+        self.flusher.longest_sync()
     }
 
     /// The log of one group.
@@ -81,43 +59,7 @@ impl Logs {
 
     /// Returns once all earlier writes are durable.
     pub async fn sync(&self) -> io::Result<()> {
-        let (done, result) = oneshot::channel();
-        self.flush.send(Waiting::Sync(done)).await.map_err(|_| stopped())?;
-        result.await.map_err(|_| stopped())?
-    }
-}
-
-fn stopped() -> io::Error {
-    io::Error::other("the log's flush worker has stopped")
-}
-
-async fn flush_worker(
-    store: Arc<dyn Store>,
-    mut waiting: mpsc::Receiver<Waiting>,
-    sync_times: Arc<Mutex<SyncTimes>>,
-    metrics: LogMetrics,
-) {
-    let sync_times = || sync_times.lock().unwrap_or_else(PoisonError::into_inner);
-    let mut batch = Vec::new();
-    while waiting.recv_many(&mut batch, FLUSH_QUEUE_MAX).await > 0 {
-        let begun = Instant::now();
-        sync_times().under_way = Some(begun);
-        let result = store.sync().await;
-        let longest = sync_times().longest.max(begun.elapsed());
-        *sync_times() = SyncTimes { under_way: None, longest };
-        metrics.synced(batch.len(), begun.elapsed());
-        metrics.queue.set(waiting.len() as i64);
-        if let Err(error) = &result {
-            tracing::error!(%error, "log sync failed; the node must stop");
-        }
-        for one in batch.drain(..) {
-            let result = result.as_ref().map(|_| ()).map_err(|error| io::Error::other(error.clone()));
-            match one {
-                Waiting::Append(callback) => callback.io_completed(result),
-                // The caller may have gone.
-                Waiting::Sync(done) => drop(done.send(result)),
-            }
-        }
+        self.flusher.sync().await
     }
 }
 
@@ -397,7 +339,7 @@ impl RaftLogStorage<Config> for LogStore {
             callback.io_completed(Ok(()));
             return Ok(());
         }
-        self.logs.flush.send(Waiting::Append(callback)).await.map_err(|_| stopped())
+        self.logs.flusher.call_when_synced(callback).await
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {

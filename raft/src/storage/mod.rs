@@ -69,12 +69,24 @@ pub(crate) fn deletion(store: &dyn Reader, from: Vec<u8>, to: Vec<u8>) -> Result
     Ok(if singly.len() <= DELETED_SINGLY_MAX { singly } else { vec![Op::DeleteRange(from, to)] })
 }
 
+/// Syncs a store on the calling thread.
+#[doc(hidden)]
+pub trait BlockingSync: Send {
+    /// Like [`Store::sync`].
+    fn sync(&mut self) -> Result<()>;
+}
+
 /// A store of ordered keys.
 pub trait Store: Reader + 'static {
     /// Makes a batch visible at once. It survives a crash when `sync` (of a log) or `flush` (of a state) came after it.
     fn write(&self, batch: Batch) -> Result<()>;
     /// Returns when everything written before is durable (fdatasync).
     fn sync(&self) -> BoxFuture<'_, Result<()>>;
+    /// Present if a sync blocks a thread. A frequent caller can then keep its own thread for that.
+    #[doc(hidden)]
+    fn blocking_sync(&self) -> Option<Box<dyn BlockingSync>> {
+        None
+    }
     /// Rewrites the store's files without the rows that were deleted. A store without files has nothing to do.
     fn compact(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(std::future::ready(Ok(())))

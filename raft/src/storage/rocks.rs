@@ -28,8 +28,8 @@ use super::files::{
 };
 use super::synced::{Extent, SyncedFile};
 use super::{
-    Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Part, Reader, Result, SnapshotFile, StateStore, StorageError,
-    Store, Visit, after_prefix, keys, origin,
+    Batch, BlockingSync, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Part, Reader, Result, SnapshotFile, StateStore,
+    StorageError, Store, Visit, after_prefix, keys, origin,
 };
 
 /// Memory that all stores of a node share.
@@ -174,7 +174,7 @@ impl RocksEngine {
         let db = DB::open(options, path).map_err(failed)?;
         // The writes that RocksDB has recovered are now in tables, and so are durable.
         synced.iter().try_for_each(|synced| synced.record(extent(&db)?))?;
-        Ok(RocksLog { synced: synced.map(Arc::new), ..RocksLog::new(Arc::new(db), path, &self.buffers) })
+        Ok(RocksLog { synced: synced.map(Arc::new), ..RocksLog::new(Arc::new(db), &self.buffers) })
     }
 
     fn options(&self, write_buffer: usize) -> Result<Options> {
@@ -414,14 +414,31 @@ struct RocksLog {
     /// Counts the writes of a mirror. None for the Raft log.
     mirror_writes: Option<std::sync::atomic::AtomicU64>,
     db: Arc<DB>,
-    path: PathBuf,
     buffers: Buffers,
     synced: Option<Arc<SyncedFile>>,
 }
 
 impl RocksLog {
-    fn new(db: Arc<DB>, path: &Path, buffers: &Buffers) -> Self {
-        Self { mirror_writes: None, db, path: path.to_path_buf(), buffers: buffers.clone(), synced: None }
+    fn new(db: Arc<DB>, buffers: &Buffers) -> Self {
+        Self { mirror_writes: None, db, buffers: buffers.clone(), synced: None }
+    }
+
+    fn syncer(&self) -> Syncer {
+        Syncer { db: self.db.clone(), synced: self.synced.clone() }
+    }
+}
+
+/// Syncs a store's write-ahead log.
+struct Syncer {
+    db: Arc<DB>,
+    synced: Option<Arc<SyncedFile>>,
+}
+
+impl BlockingSync for Syncer {
+    fn sync(&mut self) -> Result<()> {
+        let written = extent(&self.db)?;
+        self.db.flush_wal(true).map_err(|error| broken("syncing the log", self.db.path(), error))?;
+        self.synced.as_ref().map_or(Ok(()), |synced| synced.record(written))
     }
 }
 
@@ -679,12 +696,12 @@ impl Store for RocksLog {
     }
 
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
-        let (db, path, synced) = (self.db.clone(), self.path.clone(), self.synced.clone());
-        blocking(move || {
-            let written = extent(&db)?;
-            db.flush_wal(true).map_err(|error| broken("syncing the log", &path, error))?;
-            synced.map_or(Ok(()), |synced| synced.record(written))
-        })
+        let mut syncer = self.syncer();
+        blocking(move || syncer.sync())
+    }
+
+    fn blocking_sync(&self) -> Option<Box<dyn BlockingSync>> {
+        Some(Box::new(self.syncer()))
     }
 
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
@@ -732,7 +749,7 @@ impl Store for RocksState {
 impl StateStore for RocksState {
     fn retain(&self) -> Option<Arc<dyn Store>> {
         // All its files are open, so they outlive their folder.
-        Some(Arc::new(RocksLog::new(self.db(), &self.home, &self.buffers)))
+        Some(Arc::new(RocksLog::new(self.db(), &self.buffers)))
     }
 
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
@@ -937,7 +954,7 @@ mod tests {
         let open = |name: u8| {
             let path = home.path().join(name.to_string());
             let db = DB::open(&engine.options(16 << 20).expect("options"), &path).expect("opens");
-            RocksLog::new(Arc::new(db), &path, &engine.buffers)
+            RocksLog::new(Arc::new(db), &engine.buffers)
         };
         let (small, large) = (open(0), [1, 2, 3, 4].map(open));
         for (row, store) in (0..400_u16).zip(large.iter().cycle()) {

@@ -8,6 +8,7 @@ mod journals;
 mod port_levels;
 mod refill;
 mod remove;
+mod removed_leader;
 mod repair;
 mod reseed;
 mod seed;
@@ -36,8 +37,8 @@ use model::base::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
 use model::cluster::layout::Layout;
 use model::cluster::level::Level;
 use model::storage::tables::LAYOUT;
-use openraft::SnapshotPolicy;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
+use openraft::{SnapshotPolicy, StepDownPolicy};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -229,6 +230,8 @@ impl Groups {
             // refuse every other candidate.
             quorum_loss_probe_interval: (!planted(KnownBug::LeaderWithoutQuorumKeepsBeating))
                 .then_some(timings.election_max_ms.saturating_mul(2)),
+            // `send_heartbeats` does this. openraft's own task for it would wake at every append on a follower.
+            removed_leader_step_down: StepDownPolicy::Never,
             ..openraft::Config::default()
         };
         let config = Arc::new(config.validate().map_err(|error| StartError::Timings(error.to_string()))?);

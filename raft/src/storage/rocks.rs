@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 
 use model::base::ids::{GroupId, to_hex};
 use proto::transport::BoxFuture;
@@ -545,8 +545,8 @@ fn write(db: &DB, batch: Batch, wal: bool) -> Result<()> {
 /// A RocksDB snapshot, for as long as one read takes.
 struct View<'a> {
     db: &'a DB,
-    /// Shared by all point reads.
-    options: ReadOptions,
+    /// Shared by all point reads. Many views make none, because a cache answers them.
+    options: OnceLock<ReadOptions>,
     snapshot: rocksdb::SnapshotWithThreadMode<'a, DB>,
 }
 
@@ -572,7 +572,12 @@ fn bounds(from: &[u8], to: &[u8], back: bool) -> ReadOptions {
 
 impl Reader for View<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        self.db.get_opt(key, &self.options).map_err(|error| broken("reading", self.db.path(), error))
+        let options = self.options.get_or_init(|| {
+            let mut options = ReadOptions::default();
+            options.set_snapshot(&self.snapshot);
+            options
+        });
+        self.db.get_opt(key, options).map_err(|error| broken("reading", self.db.path(), error))
     }
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
         scan(self.db, self.db.raw_iterator_opt(self.bounded(from, to, false)), from, to, false, visit)
@@ -606,9 +611,7 @@ read_from!(RocksState, |store: &RocksState| store.db());
 read_from!(StoppedState, |store: &StoppedState| store.db.clone());
 
 fn view(db: &DB, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
-    let (mut options, snapshot) = (ReadOptions::default(), db.snapshot());
-    options.set_snapshot(&snapshot);
-    read(&View { db, options, snapshot })
+    read(&View { db, options: OnceLock::new(), snapshot: db.snapshot() })
 }
 
 fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {

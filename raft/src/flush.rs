@@ -112,15 +112,10 @@ impl Worker {
     }
 
     fn run_blocking(mut self, mut syncer: Box<dyn BlockingSync>) {
-        let mut recorded = Ok(());
         while self.waiting.blocking_recv_many(&mut self.batch, FLUSH_QUEUE_MAX) > 0 {
             let begun = self.begin();
-            // A failed record fails all later syncs, because its own writes have already been acknowledged.
-            let result = recorded.clone().and_then(|()| syncer.sync());
+            let result = syncer.sync();
             self.answer(begun, &result);
-            if result.is_ok() {
-                recorded = syncer.record();
-            }
             self.end(begun);
         }
     }

@@ -32,9 +32,6 @@ impl BlockingSync for Scripted {
     fn sync(&mut self) -> Result<()> {
         self.step("sync")
     }
-    fn record(&mut self) -> Result<()> {
-        self.step("record")
-    }
 }
 
 struct ScriptedStore {
@@ -107,25 +104,10 @@ async fn an_append_gets_the_result_of_a_sync_that_began_after_it() {
     let (mut second, third) = (append(&flusher).await, append(&flusher).await);
     disk.end(Ok(()));
     assert!(first.await);
-    disk.begins("record");
-    disk.end(Ok(()));
     disk.begins("sync");
     assert_eq!((&mut second).now_or_never(), None);
     disk.end(broken());
     assert_eq!((second.await, third.await), (false, false));
     drop(flusher);
     assert_eq!(disk.begun.try_recv(), Err(blocking::TryRecvError::Disconnected), "the thread has released the store");
-}
-
-#[tokio::test]
-async fn no_append_waits_for_its_record_and_a_failed_record_fails_the_later_ones() {
-    let (disk, flusher) = Disk::start();
-    let first = append(&flusher).await;
-    disk.begins("sync");
-    disk.end(Ok(()));
-    disk.begins("record");
-    assert_eq!(first.now_or_never(), Some(true));
-    disk.end(broken());
-    assert!(!append(&flusher).await.await);
-    assert!(flusher.sync().await.is_err());
 }

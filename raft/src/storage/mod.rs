@@ -72,10 +72,8 @@ pub(crate) fn deletion(store: &dyn Reader, from: Vec<u8>, to: Vec<u8>) -> Result
 /// Syncs a store on the calling thread.
 #[doc(hidden)]
 pub trait BlockingSync: Send {
-    /// Returns when everything written before is durable.
+    /// Like [`Store::sync`].
     fn sync(&mut self) -> Result<()>;
-    /// Records how far the last successful sync reached (decision 139). Durability does not depend on it.
-    fn record(&mut self) -> Result<()>;
 }
 
 /// A store of ordered keys.

@@ -424,7 +424,7 @@ impl RocksLog {
     }
 
     fn syncer(&self) -> Syncer {
-        Syncer { db: self.db.clone(), synced: self.synced.clone(), sequence: 0 }
+        Syncer { db: self.db.clone(), synced: self.synced.clone() }
     }
 }
 
@@ -432,32 +432,20 @@ impl RocksLog {
 struct Syncer {
     db: Arc<DB>,
     synced: Option<Arc<SyncedFile>>,
-    /// The sequence number up to which it has made writes durable.
-    sequence: u64,
 }
 
 impl BlockingSync for Syncer {
     fn sync(&mut self) -> Result<()> {
-        let written = self.db.latest_sequence_number();
+        let written = extent(&self.db)?;
         self.db.flush_wal(true).map_err(|error| broken("syncing the log", self.db.path(), error))?;
-        self.sequence = written;
-        Ok(())
+        self.synced.as_ref().map_or(Ok(()), |synced| synced.record(written))
     }
-
-    fn record(&mut self) -> Result<()> {
-        let Some(synced) = &self.synced else { return Ok(()) };
-        synced.record(Extent { sequence: self.sequence, flushed: flushed(&self.db)? })
-    }
-}
-
-/// [`Extent::flushed`]. RocksDB raises it only after it has synced the manifest, so it is durable whenever it is read.
-fn flushed(db: &DB) -> Result<u64> {
-    let flushed = db.property_int_value("rocksdb.min-log-number-to-keep");
-    Ok(flushed.map_err(|error| broken("reading a property", db.path(), error))?.unwrap_or(0))
 }
 
 fn extent(db: &DB) -> Result<Extent> {
-    Ok(Extent { sequence: db.latest_sequence_number(), flushed: flushed(db)? })
+    let flushed = db.property_int_value("rocksdb.min-log-number-to-keep");
+    let flushed = flushed.map_err(|error| broken("reading a property", db.path(), error))?;
+    Ok(Extent { sequence: db.latest_sequence_number(), flushed: flushed.unwrap_or(0) })
 }
 
 struct RocksState {
@@ -712,7 +700,7 @@ impl Store for RocksLog {
 
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
         let mut syncer = self.syncer();
-        blocking(move || syncer.sync().and_then(|()| syncer.record()))
+        blocking(move || syncer.sync())
     }
 
     fn blocking_sync(&self) -> Option<Box<dyn BlockingSync>> {
@@ -1117,19 +1105,6 @@ mod tests {
         assert!(check_logs(home.path()).is_err_and(|error| error.to_string().contains("were synced")));
         let log = engine().accepting_loss().log().expect("opens");
         assert_eq!([1, 2, 3, 4].map(|key| log.get(&[key]).expect("reads").is_some()), [true, false, true, false]);
-    }
-
-    #[test]
-    fn the_record_of_a_sync_leaves_out_later_writes() {
-        let home = tempfile::tempdir().expect("directory");
-        let log = RocksEngine::new(home.path(), Limits::default()).expect("opens").log().expect("opens");
-        let mut syncer = log.blocking_sync().expect("its syncs block");
-        log.write(vec![Op::Put(vec![1], vec![1])]).expect("writes");
-        syncer.sync().expect("syncs");
-        log.write(vec![Op::Put(vec![2], vec![2])]).expect("writes");
-        syncer.record().expect("records");
-        let recorded = Extent::read(&home.path().join(LOG_SYNCED)).expect("reads");
-        assert_eq!(recorded.map(|extent| extent.sequence), Some(1));
     }
 
     #[test]

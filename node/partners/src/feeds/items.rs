@@ -182,11 +182,7 @@ impl<'a> Items<'a> {
         }
         if let Some(shared) = self.last_shared(header).await? {
             // Do not use the header's time or version: they would reveal changes made since it was hidden.
-            self.delete(
-                header.id,
-                &header.owner,
-                Revision { at: shared.at.max(self.floor), number: shared.number + 1, ..shared },
-            );
+            self.delete(header.id, &header.owner, Revision { number: shared.number + 1, ..shared });
         }
         Ok(())
     }
@@ -222,7 +218,9 @@ impl<'a> Items<'a> {
         Ok(())
     }
 
+    /// A resend and an earlier change can withdraw the same record under the same item id, so both get the resend's time.
     fn delete(&mut self, id: RecordId, owner: &AgencyId, revision: Revision) {
+        let revision = Revision { at: revision.at.max(self.floor), ..revision };
         self.page.withdraw(id, revision.number);
         self.push(Operation::Delete, id, owner, revision, String::new());
     }

@@ -77,6 +77,8 @@ fn a_feed_sends_existing_records_then_changes_within_its_agreement() {
         assert_eq!(partner.names(&hub), ["Ada Right"]);
         assert!(!partner.copy.contains_key(&later.to_string()) && !partner.copy.contains_key(&secret.to_string()));
         take_off(&ann, &later);
+        // Both this change and the next resend withdraw it, and their items must be equal.
+        hub.cluster.pass_and_tick(Duration::from_secs(1));
     }
     assert_eq!(partner.resends, ["scope-changed"; 4]);
     assert_eq!(disclosures(&restricted)[0]["subject"], "Cy Three");

@@ -12,6 +12,7 @@ use model::records::record::{RecordKind, RecordState};
 use model::storage::tables::IMPORTS;
 use proto::entities::{is_long, reference_of};
 use proto::v1 as message;
+use tokio::time::Instant;
 
 use crate::audit::Answer;
 use crate::gate::{Admitted, Need, PRIMARY};
@@ -54,7 +55,7 @@ impl ScreeningService {
             );
         }
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
-        let is_long = is_long(&request);
+        let (is_long, begun) = (is_long(&request), Instant::now());
         let (at, own_rules, visibility, tables) =
             (admitted.at, rules.clone(), admitted.visibility.clone(), self.tables.clone());
         let prepare = move || {
@@ -72,7 +73,7 @@ impl ScreeningService {
         } else {
             (None, prepare()?)
         };
-        let answered = self.searcher.search_for_screen(admitted, &queries, &input, padding).await?;
+        let answered = self.searcher.search_for_screen(admitted, &queries, &input, padding, begun.elapsed()).await?;
         drop(permit);
         self.answer_screen((SCREEN.kind, admitted), (&input, &rules), answered, None, wrap).await
     }

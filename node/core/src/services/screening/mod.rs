@@ -20,6 +20,7 @@ use model::screening::screen::{Hit, Score};
 use prost::Message;
 use proto::v1 as message;
 use raft::groups::Groups;
+use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
 use crate::audit::{Answer, Released, Unreleased};
@@ -115,7 +116,7 @@ impl ScreeningService {
         admitted: &Admitted,
         message::ScreenPersonRequest { question, particulars }: message::ScreenPersonRequest,
     ) -> Result<Released<message::ScreenResponse>, ApiError> {
-        let request = question.unwrap_or_default();
+        let (request, begun) = (question.unwrap_or_default(), Instant::now());
         let input = QueryInput::read(&request, admitted.at, &self.tables)?
             .with_particulars(&particulars.unwrap_or_default(), &self.tables)?;
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
@@ -123,7 +124,7 @@ impl ScreeningService {
         // Documents are read again for a query to partners.
         let is_local = kind == SCREEN.kind && self.consultations.partner_coverage(admitted).is_none();
         let padding = if is_local { Padding::Window } else { Padding::Ticks };
-        let answered = self.searcher.search_for_screen(admitted, &queries, &input, padding).await?;
+        let answered = self.searcher.search_for_screen(admitted, &queries, &input, padding, begun.elapsed()).await?;
         self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), plain_response)
             .await
     }

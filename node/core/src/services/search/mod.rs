@@ -113,17 +113,19 @@ impl Searcher {
     }
 
     /// Like `search`, but the results may have a window, which the caller must close after checking the documents.
+    /// `preparation` is the time that it took to read the input and build the queries.
     pub(crate) async fn search_for_screen(
         &self,
         admitted: &Admitted,
         queries: &Arc<Vec<ScreeningQuery>>,
         input: &QueryInput,
         padding: Padding,
+        preparation: Duration,
     ) -> Result<GroupResults, ApiError> {
         let documents = input.presented.documents.len() + input.presented.doubtful_documents.len();
         // A read from another node does not fit into a window.
         let are_local = || self.shards.routing().is_ok_and(|it| it.shares().all(|it| it.group().has_all_documents()));
-        let window_length = Window::length_for(queries, documents)
+        let window_length = Window::length_for(queries, documents, preparation)
             .filter(|_| padding == Padding::Window && (documents == 0 || are_local()));
         self.search_all(admitted, queries, input.freshness, None, window_length).await
     }

@@ -1,5 +1,5 @@
-//! The window of a screening: a short, fixed time for all its work on hidden records, which replaces the ticks if the
-//! hits were found without such work (decision 169).
+//! The window of a screening: a short time for all its work on hidden records, chosen before that work begins. It
+//! replaces the ticks if the hits were found without such work (decision 169).
 
 use std::time::Duration;
 
@@ -17,6 +17,11 @@ use crate::services::requests::{DENIED_TICK, tick_after};
 const WINDOW_MIN: Duration = Duration::from_millis(1);
 /// Added for each further name unit and each document, so that a caller cannot fill the window up to its edge with them.
 const WINDOW_STEP: Duration = Duration::from_micros(250);
+/// The window also lasts this many times as long as it took to prepare the query. That reads no record, and a slow
+/// machine, cold caches or load slow it down as they do the work on hidden records.
+const PREPARATIONS: u32 = 20;
+/// The most that the preparation adds.
+const PREPARATIONS_MAX: Duration = Duration::from_millis(8);
 /// A reading of a name counts as one unit for each this many bytes, because each word is looked up among hidden words.
 const NAME_UNIT_BYTES: usize = 32;
 /// A query with more name units gets no window.
@@ -49,7 +54,7 @@ enum End {
 
 impl Window {
     /// The length for a request, which depends on no record. None unless it is a short subject query with a name.
-    pub fn length_for(queries: &[ScreeningQuery], documents: usize) -> Option<Duration> {
+    pub fn length_for(queries: &[ScreeningQuery], documents: usize, preparation: Duration) -> Option<Duration> {
         let is_suited = |query: &ScreeningQuery| {
             matches!(query.visibility, Visibility::Gated { function: Function::SubjectQuery, .. }) && query.has_name()
         };
@@ -60,11 +65,18 @@ impl Window {
         let names = audited.filter_map(|search| search.query.name.as_deref());
         let units: usize = names.map(|name| name.len().div_ceil(NAME_UNIT_BYTES)).sum();
         let further = units.checked_sub(1).filter(|further| *further < NAME_UNITS_MAX)?;
-        Some(WINDOW_MIN + WINDOW_STEP * (further + documents) as u32)
+        Some(
+            WINDOW_MIN
+                + WINDOW_STEP * (further + documents) as u32
+                + (preparation * PREPARATIONS).min(PREPARATIONS_MAX),
+        )
     }
 
     /// Waits for the end. After an overrun, the request is padded like one without a window.
     pub async fn close(self, work: Work, admitted: &Admitted) {
+        // This wait does not indicate load, and must not keep other requests out.
+        admitted.end_load_sample();
+        let _parked = admitted.park();
         match self.end(Instant::now()) {
             End::InTime(end) => {
                 work.hold_until(end).await;
@@ -121,21 +133,24 @@ mod tests {
         let numbered = ScreenRequest { document: "X1234567".into(), ..ScreenRequest::default() };
         let subject_query = gated(Function::SubjectQuery);
         let repeated = |times: usize| Vec::from_iter((0..times).flat_map(|_| queries(&named, &subject_query)));
+        let length_for = |queries: &[ScreeningQuery], documents| Window::length_for(queries, documents, Duration::ZERO);
 
-        assert_eq!(Window::length_for(&repeated(1), 0), Some(WINDOW_MIN));
-        assert_eq!(Window::length_for(&repeated(1), 2), Some(WINDOW_MIN + WINDOW_STEP * 2));
-        assert_eq!(Window::length_for(&repeated(3), 1), Some(WINDOW_MIN + WINDOW_STEP * 3));
-        assert!(Window::length_for(&repeated(8), DOCUMENTS_MAX).is_some_and(|longest| longest < DENIED_TICK));
-        assert_eq!(Window::length_for(&repeated(9), 0), None);
-        assert_eq!(Window::length_for(&repeated(1), DOCUMENTS_MAX + 1), None);
-        assert_eq!(Window::length_for(&queries(&numbered, &subject_query), 1), None);
+        let prepared_in = |micros| Window::length_for(&repeated(1), 0, Duration::from_micros(micros));
+        assert_eq!([50, 200, 60_000].map(prepared_in), [2, 5, 9].map(|ms| Some(Duration::from_millis(ms))));
+        assert_eq!(length_for(&repeated(1), 0), Some(WINDOW_MIN));
+        assert_eq!(length_for(&repeated(1), 2), Some(WINDOW_MIN + WINDOW_STEP * 2));
+        assert_eq!(length_for(&repeated(3), 1), Some(WINDOW_MIN + WINDOW_STEP * 3));
+        assert!(length_for(&repeated(8), DOCUMENTS_MAX).is_some_and(|longest| longest < DENIED_TICK));
+        assert_eq!(length_for(&repeated(9), 0), None);
+        assert_eq!(length_for(&repeated(1), DOCUMENTS_MAX + 1), None);
+        assert_eq!(length_for(&queries(&numbered, &subject_query), 1), None);
         let of_words = |count: usize| {
             let request = ScreenRequest { name: vec!["Fennimore"; count].join(" "), ..ScreenRequest::default() };
-            Window::length_for(&queries(&request, &subject_query), 0)
+            length_for(&queries(&request, &subject_query), 0)
         };
         assert_eq!([3, 4, 30].map(of_words), [Some(WINDOW_MIN), Some(WINDOW_MIN + WINDOW_STEP), None]);
         for other in [gated(Function::PrimaryQuery), gated(Function::BatchVetting), Visibility::Ungated] {
-            assert_eq!(Window::length_for(&queries(&named, &other), 0), None, "{other:?}");
+            assert_eq!(length_for(&queries(&named, &other), 0), None, "{other:?}");
         }
     }
 }

@@ -9,6 +9,8 @@ use raft::routing::Routing;
 use tokio::time::Instant;
 
 use super::sight::hides_owners;
+use crate::gate::Admitted;
+use crate::runtime::env::Work;
 use crate::services::requests::{TICK, tick_after};
 
 /// The tick for following pointers on this node. The pointers of hidden records are skipped, and lie next to each other.
@@ -16,6 +18,27 @@ const POINTER_TICK: Duration = Duration::from_millis(10);
 /// The tick for groups that must open each record to tell whether its owner is hidden. It is long because a commuter
 /// has thousands of crossings.
 const FILTER_TICK: Duration = Duration::from_millis(200);
+
+/// A tick that has begun. All work that depends on hidden records must be done before [`Self::hold`], including the work
+/// on records that have already been read.
+#[derive(Clone, Copy)]
+pub(crate) struct Tick {
+    begun: Instant,
+    length: Duration,
+    work: Work,
+}
+
+impl Tick {
+    /// Waits until a whole number of ticks has passed. Others may use the request's permit meanwhile.
+    pub async fn hold(self, admitted: &Admitted) {
+        let _parked = admitted.park();
+        self.work.hold_until(self.end()).await;
+    }
+
+    fn end(self) -> Instant {
+        tick_after(self.begun, Instant::now(), self.length)
+    }
+}
 
 /// Chooses the tick for some reads by how they were made. That depends on the caller, the request and the state of the
 /// groups, but not on the records.
@@ -31,10 +54,10 @@ impl Padding {
         self.has_scanned.store(true, Ordering::Relaxed);
     }
 
-    /// When the result of the reads that started at `begun` may be used. `sight` is the filter that the groups got.
-    pub fn end(&self, begun: Instant, sight: Option<&Sight>, routing: &Routing) -> Instant {
+    /// The tick of the reads that started at `begun`. `sight` is the filter that the groups got.
+    pub fn tick_from(&self, begun: Instant, sight: Option<&Sight>, routing: &Routing, work: Work) -> Tick {
         let is_local = routing.shares().all(|share| !share.group().is_mirror());
-        tick_after(begun, Instant::now(), self.tick(sight, is_local))
+        Tick { begun, length: self.tick(sight, is_local), work }
     }
 
     fn tick(&self, sight: Option<&Sight>, is_local: bool) -> Duration {
@@ -52,6 +75,15 @@ mod tests {
     use model::records::labels::Label;
 
     use super::*;
+
+    #[test]
+    fn work_after_the_reads_counts_towards_their_tick() {
+        let tick = Tick { begun: Instant::now(), length: POINTER_TICK, work: Work::Threads };
+        std::thread::sleep(POINTER_TICK * 3 / 2);
+        let held = tick.end() - tick.begun;
+        assert!(held >= 2 * POINTER_TICK, "{held:?}");
+        assert!(held.as_nanos().is_multiple_of(POINTER_TICK.as_nanos()), "{held:?}");
+    }
 
     #[test]
     fn only_local_reads_by_pointers_get_the_short_tick() {

@@ -17,6 +17,7 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Gate, PRIMARY};
 use crate::runtime::error::ApiError;
 use crate::screening::query::Rules;
+use crate::services::crossings::padding::Tick;
 use crate::services::partners::follow::FollowedQuery;
 use crate::services::primary::advice::RecentAdvice;
 use crate::services::primary::advised::EntryFacts;
@@ -61,6 +62,7 @@ pub(super) struct Searched<'a> {
     /// Its hits have been charged to the officer's quota.
     answered: GroupResults,
     round: Round,
+    tick: Option<Tick>,
 }
 
 impl Inspector {
@@ -105,16 +107,25 @@ impl Inspector {
             answered
         };
         let read = Box::pin(self.rounds.read(admitted, reach, party, true));
-        let (answered, mut round) = join(Box::pin(search), read).await;
+        let (answered, (mut round, mut tick)) = join(Box::pin(search), read).await;
         // Slots moved during the read, so ask their new group. Otherwise a referral or an overstay could be missed.
         if answered.is_ok() && round.has_gap() && !Arc::ptr_eq(&round.reach.routing, &self.shards.routing()?) {
+            if let Some(tick) = tick {
+                tick.hold(admitted).await;
+            }
             let reach = self.shards.reach(admitted, LANE_WAIT)?;
-            round = Box::pin(self.rounds.read(admitted, reach, party, true)).await;
+            (round, tick) = Box::pin(self.rounds.read(admitted, reach, party, true)).await;
         }
         drop(parked);
-        let mut answered = answered?;
-        answered.hits = self.checks.lookouts.charged_together(admitted, answered.hits)?;
-        Ok(Searched { party, rules, answered, round })
+        let answered = answered.and_then(|mut answered| {
+            answered.hits = self.checks.lookouts.charged_together(admitted, answered.hits)?;
+            Ok(answered)
+        });
+        // No check follows an error, so it is held here.
+        if let Some(tick) = tick.filter(|_| answered.is_err()) {
+            tick.hold(admitted).await;
+        }
+        Ok(Searched { party, rules, answered: answered?, round, tick })
     }
 
     /// Runs the checks, and releases their verdict once it is audited.
@@ -126,14 +137,14 @@ impl Inspector {
         searched: Searched<'_>,
         scans: &[Checked],
     ) -> Result<Released<message::InspectResponse>, ApiError> {
-        let Searched { party, rules, answered, round } = searched;
+        let Searched { party, rules, answered, round, tick } = searched;
         let mut as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
         let mut payload = search_event(admitted, rules, &answered);
 
         let stage = Stage::Lane { request: &request, mode: lane.mode };
         let occasion = Occasion { encounter: admitted.request, direction: lane.direction };
         let inspection = Inspection { admitted, stage, occasion, party, round: &round, search: Some(&answered), scans };
-        let (mut report, mut header) = self.checks.run(&inspection).await;
+        let (mut report, mut header) = self.checks.run(&inspection, tick).await;
         self.parties.remember(occasion, &request, EntryFacts::of_party(party, &report));
         self.record_findings(admitted, &report, &mut header, &mut payload);
         let mut shown = std::mem::take(&mut report.shown);

@@ -83,7 +83,7 @@ impl Inspector {
         let lane = self.gate.with_function(admitted, Function::PrimaryQuery).unwrap_or_else(|| admitted.clone());
         let search = self.checks.lookouts.search_as_any_lane(&lane, &party, &rules).await?;
         let (reach, has_conveyance) = (self.shards.reach(&lane, LANE_WAIT)?, !vehicle.conveyance.trim().is_empty());
-        let round = Box::pin(self.rounds.read(&lane, reach, &party, has_conveyance)).await;
+        let (round, tick) = Box::pin(self.rounds.read(&lane, reach, &party, has_conveyance)).await;
         let inspection = Inspection {
             admitted: &lane,
             stage: Stage::Decision { request: &request, caller: admitted },
@@ -93,7 +93,7 @@ impl Inspector {
             search: Some(&search),
             scans: &scans,
         };
-        let (mut report, _) = Box::pin(self.checks.run(&inspection)).await;
+        let (mut report, _) = Box::pin(self.checks.run(&inspection, tick)).await;
 
         let referring = Vec::from_iter(report.members.iter().map(|member| referring_hits(&member.hits)));
         let entries = EntryFacts::of_party(&party, &report);

@@ -56,7 +56,7 @@ impl Inspector {
         let recheck = Recheck { sees_enhanced_documents: audited.term(HISTORY_CHECK) == Some(WITH_ENHANCED) };
         let lane = &self.gate.admit_recheck(audited.header, recheck, DEADLINE)?;
         let reach = self.shards.reach(lane, DEADLINE)?;
-        let mut round = Box::pin(self.rounds.read(lane, reach, &party, false)).await;
+        let (mut round, tick) = Box::pin(self.rounds.read(lane, reach, &party, false)).await;
         // Leave out this encounter's own crossings: another node's clock may have dated them before the inspection.
         round.crossings.iter_mut().flatten().for_each(|all| all.retain(|seen| seen.crossing.encounter != lane.request));
         let direction = audited.term("direction").and_then(Direction::from_code).unwrap_or(Direction::Inbound);
@@ -69,7 +69,7 @@ impl Inspector {
             search: None,
             scans: &[],
         };
-        let (report, _) = Box::pin(self.checks.run(&inspection)).await;
+        let (report, _) = Box::pin(self.checks.run(&inspection, tick)).await;
 
         let (shown, mut flags) = (Flags::from_terms(&audited.payload.terms).raised, Vec::new());
         for &(position, flag) in &report.flags.raised {

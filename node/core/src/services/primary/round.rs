@@ -26,7 +26,7 @@ use crate::records::lane_lists::{List, Listed, may_be_current};
 use crate::records::{CROSSINGS, DATASET, Records};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
-use crate::services::crossings::padding::Padding;
+use crate::services::crossings::padding::{Padding, Tick};
 use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::crossings::{CrossingReader, VisibleCrossing};
 use crate::services::documents::{DocumentLookup, IssuerRecords, holders_of};
@@ -250,9 +250,15 @@ impl RoundReader {
     /// The newest visible crossings of a party, whose travellers may each show a visa beside their document.
     ///
     /// Crossings that are hidden from the caller must not show in the time taken or in what is missing. So the groups
-    /// filter records and pointers by what the caller may see, and the result is delayed until the next multiple of a
-    /// fixed interval.
-    pub(super) async fn read(&self, admitted: &Admitted, reach: Reach, party: &Party, with_manifests: bool) -> Round {
+    /// filter records and pointers by what the caller may see, and such a caller gets a tick. It is still running,
+    /// because the checks work on hidden documents too: `Checks::run` holds it.
+    pub(super) async fn read(
+        &self,
+        admitted: &Admitted,
+        reach: Reach,
+        party: &Party,
+        with_manifests: bool,
+    ) -> (Round, Option<Tick>) {
         let (begun, ring) = (Instant::now(), self.records.keys().ring());
         let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
         let sight = sight_of(admitted, with_enhanced);
@@ -347,11 +353,11 @@ impl RoundReader {
         let mut entries = entries.into_iter();
         round.manifests.extend(has_manifest_list.into_iter().map(|has_list| has_list.then(|| entries.next())?));
         round.stays = stays;
-        if may_have_hidden && (has_crossings || may_read_any(&lists[histories..], admitted.on_island)) {
-            let _parked = admitted.park();
-            self.work.hold_until(padding.end(begun, sight.as_ref(), &round.reach.routing)).await;
-        }
-        Round { crossings, missing, ..round }
+        // The checks find enhanced documents on this node, by number and by holder, even if no list is read.
+        let reads_hidden = !with_enhanced || has_crossings || may_read_any(&lists[histories..], admitted.on_island);
+        let tick = (may_have_hidden && reads_hidden)
+            .then(|| padding.tick_from(begun, sight.as_ref(), &round.reach.routing, self.work));
+        (Round { crossings, missing, ..round }, tick)
     }
 
     /// Adds the visible crossings that match `wanted` to `found`. Only those count towards the limit, so further pages

@@ -11,13 +11,16 @@ use model::records::stay_limit::StayLimit;
 use model::records::travel_document::{ShownDocument, TravelDocumentKind};
 use model::screening::stays::{Allowance, Terms};
 use proto::v1 as message;
+use tokio::time::Instant;
 
 use super::StayReader;
 use super::travels::{Current, Gathered};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::cases::stays::warning;
-use crate::services::shards::reach::LANE_WAIT;
+use crate::services::crossings::padding::Padding;
+use crate::services::crossings::sight::sight_of;
+use crate::services::shards::reach::{LANE_WAIT, Reach};
 
 /// A crossing that is being recorded.
 #[derive(Clone, Copy)]
@@ -87,7 +90,25 @@ impl StayReader {
     }
 
     async fn visa_class(&self, admitted: &Admitted, shown: &ShownDocument) -> Result<Option<String>, ApiError> {
-        let (reach, numbers) = (self.shards.reach(admitted, LANE_WAIT)?, [shown.number.as_str()]);
+        let (reach, begun) = (self.shards.reach(admitted, LANE_WAIT)?, Instant::now());
+        let class = self.read_visa_class(admitted, &reach, shown).await;
+        // The number may be that of a hidden enhanced document.
+        if !self.crossings.sees_enhanced_documents(admitted)
+            && let Some(sight) = sight_of(admitted, false)
+        {
+            let tick = Padding::default().tick_from(begun, Some(&sight), &reach.routing, self.work);
+            tick.hold(admitted).await;
+        }
+        class
+    }
+
+    async fn read_visa_class(
+        &self,
+        admitted: &Admitted,
+        reach: &Reach,
+        shown: &ShownDocument,
+    ) -> Result<Option<String>, ApiError> {
+        let numbers = [shown.number.as_str()];
         let fetched = reach.of_all(self.documents.issuer_records(&numbers)).await?;
         let known = self.documents.known_documents(&shown.number, None, &fetched)?;
         let held = self.documents.visa_among(admitted, shown, &known)?;
@@ -104,6 +125,7 @@ impl StayReader {
         let today = self.case_reader.port_zones()?.day(&entry.crossing.port, entry.at);
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
         let mut gathered = Gathered::new(self, admitted, &reach, Person::of(entry.crossing));
+        gathered.start_tick();
         gathered.forget_restricted_document().await;
         gathered.read_i94s().await;
         gathered.read_crossings(limit.window_start(today), None).await;

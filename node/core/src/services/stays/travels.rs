@@ -67,6 +67,11 @@ impl<'a> Gathered<'a> {
         self.has_failed
     }
 
+    /// Starts the tick that `finish` holds, unless it is already running.
+    pub fn start_tick(&mut self) {
+        self.begun.get_or_insert_with(Instant::now);
+    }
+
     pub fn mark_incomplete(&mut self) {
         self.is_complete = false;
     }
@@ -125,7 +130,7 @@ impl<'a> Gathered<'a> {
         if !has_dataset(admitted, Dataset::Niis) || self.traveller.ways().is_empty() {
             return;
         }
-        self.begun.get_or_insert_with(Instant::now);
+        self.start_tick();
         let read = reach.of_all(Box::pin(reader.i94s_of(self.asker(), &self.traveller))).await;
         if let Some((records, is_all)) = self.note_result(read) {
             self.is_complete &= is_all;
@@ -139,7 +144,7 @@ impl<'a> Gathered<'a> {
         if !has_dataset(admitted, CROSSINGS) || (self.traveller.ways().is_empty() && visa.is_none()) {
             return self.mark_incomplete();
         }
-        self.begun.get_or_insert_with(Instant::now);
+        self.start_tick();
         // Start a day early, because a port's local date can be a day ahead of UTC.
         let from = Day(since.0.saturating_sub(1)).start();
         let read = reach.of_all(Box::pin(reader.crossings_of(self.asker(), &self.traveller, visa, from))).await;
@@ -171,7 +176,7 @@ impl<'a> Gathered<'a> {
         }
         self.is_complete &= overdue.len() <= CONFIRMED_MAX;
         for index in overdue.into_iter().take(CONFIRMED_MAX) {
-            self.begun.get_or_insert_with(Instant::now);
+            self.start_tick();
             let seen = self.i94s[index].0.clone();
             let matched = reach.of_all(Box::pin(reader.with_departure(self.asker(), seen))).await;
             if let Some(matched) = self.note_result(matched) {
@@ -189,8 +194,7 @@ impl<'a> Gathered<'a> {
         if let Some(begun) = begun
             && let Some(sight) = sight_of(admitted, reader.crossings.sees_enhanced_documents(admitted))
         {
-            let _parked = admitted.park();
-            reader.work.hold_until(padding.end(begun, Some(&sight), &reach.routing)).await;
+            padding.tick_from(begun, Some(&sight), &reach.routing, reader.work).hold(admitted).await;
         }
         let zones = reader.case_reader.port_zones()?;
         passages.retain(|it| it.at <= until && !current.has(Some(it.id), Some(it.crossing.encounter)));

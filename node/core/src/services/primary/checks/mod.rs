@@ -17,6 +17,7 @@ use model::records::crossing::Mode;
 use proto::v1 as message;
 
 use crate::gate::Admitted;
+use crate::services::crossings::padding::Tick;
 use crate::services::primary::authenticity::Checked;
 use crate::services::primary::checks::report::{Finding, Report};
 use crate::services::primary::lane::Party;
@@ -70,9 +71,11 @@ pub struct Checks {
 }
 
 impl Checks {
-    /// Runs every check. It also returns the header for a lane's audit event, whose duration leaves out the waits for
-    /// undelivered decisions and for partners.
-    pub(super) async fn run(&self, inspection: &Inspection<'_>) -> (Report, EventHeader) {
+    /// Runs every check. All but the partners' run within the round's `tick`, if the caller has one.
+    ///
+    /// It also returns the header for a lane's audit event, whose duration leaves out the wait for partners. Without a
+    /// tick, it also leaves out the wait for undelivered decisions.
+    pub(super) async fn run(&self, inspection: &Inspection<'_>, tick: Option<Tick>) -> (Report, EventHeader) {
         // Without `..`, so that a check that is not listed fails the lints.
         let Self { lookouts, documents, chips, stays, entry, history, manifests, partners } = self;
         let mut pair: [&dyn Check; 2] = [stays, history];
@@ -81,11 +84,19 @@ impl Checks {
             pair.reverse();
         }
         let before: &[&dyn Check] = &[lookouts, &**documents, chips, pair[0]];
-        let after: &[&dyn Check] = &[pair[1], entry, manifests, partners];
+        let after: &[&dyn Check] = &[pair[1], entry, manifests];
         let mut report = Report::new(inspection.party);
         run_each(before, inspection, &mut report).await;
-        let header = inspection.admitted.event(EventKind::Inspect);
+        let mut header = inspection.admitted.event(EventKind::Inspect);
         run_each(after, inspection, &mut report).await;
+        if let Some(tick) = tick {
+            tick.hold(inspection.admitted).await;
+            // The audited duration must not show hidden work either.
+            header = inspection.admitted.event(EventKind::Inspect);
+        }
+        // Partners may use most of the time that is left, so a hold after them could miss the deadline.
+        let last: &[&dyn Check] = &[partners];
+        run_each(last, inspection, &mut report).await;
         (report, header)
     }
 }

@@ -1,13 +1,16 @@
 """A sharded cluster on the test hosts, set up with the commands of the installation guide."""
 
 import csv
+import http.client
 import json
 import os
 import subprocess
 import sys
 import time
+import tomllib
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from pathlib import Path
 
 from network import REGIONS, Host, Site
@@ -19,6 +22,7 @@ API_PORT = 7000
 ADMINISTRATORS = ("ann", "bob")
 # The longest step of the set-up. Ports are admitted in turn, and copy the lookouts over their links.
 STEP_SECONDS = 1800
+REGIONAL_LOGS = {f"audit-{number}": region for number, region in enumerate(REGIONS, start=1)}
 
 
 class SetupError(Exception):
@@ -39,6 +43,11 @@ def write_table(path: Path, rows: Sequence[dict[str, str]]) -> str:
 
 def officer_of(site: Site) -> str:
     return f"officer-{site.port_code}"
+
+
+def wanted_leader(group: str, index: int) -> int:
+    """Each region leads its own audit log. They lead the other groups in turn, so that runs can be compared."""
+    return (REGIONS.index(REGIONAL_LOGS[group]) if group in REGIONAL_LOGS else index % len(REGIONS)) + 1
 
 
 class Installation:
@@ -168,16 +177,29 @@ class Installation:
     def placement(self) -> Json:
         return self.run("cluster", "placement", "status")
 
+    def metrics(self, host: Host) -> str:
+        address = tomllib.loads((self.folder(host) / "portcullis.toml").read_text())["node"]["http"]
+        with host.entered(), closing(http.client.HTTPConnection(address, timeout=30)) as connection:
+            connection.request("GET", "/metrics")
+            return connection.getresponse().read().decode()
+
     def is_placed(self) -> bool:
         placement = self.placement()
         alive = sum(node["alive"] for node in placement["nodes"])
         has_voters = all(len(group["voters"]) == len(self.core) for group in placement["groups"])
         return alive == len(self.servers) and has_voters and placement["state"] != "under-way"
 
+    def add_audit_logs(self) -> None:
+        """A region has one core node, so the other regions' nodes are the other voters of its log."""
+        for group, region in REGIONAL_LOGS.items():
+            self.run("cluster", "placement", "add-audit-group", group, f"--region={region}")
+        self.until("the regional audit logs", self.is_placed)
+        # Until a rebalance lists the new logs, a node that holds `audit-0` keeps using that.
+        self.run("cluster", "rebalance")
+
     def spread_leaders(self) -> None:
-        """The regions lead the groups in turn, so that runs can be compared."""
         for index, group in enumerate(self.placement()["groups"]):
-            leader = index % len(self.core) + 1
+            leader = wanted_leader(group["group"], index)
             if group["leader"] != leader:
                 self.run("cluster", "transfer-leader", group["group"], f"--to={leader}")
 

@@ -22,6 +22,7 @@ from pathlib import Path
 
 import officers
 import waits
+from connections import keeping_connections
 from installation import API_PORT, Installation, SetupError, note, write_table
 from network import CORE, FAR_MS, LATE_SECONDS, REGIONS, Forwarder, Host, port_sites
 from officers import Arrival, Lanes, Sample, Spread
@@ -50,6 +51,7 @@ def parse() -> argparse.Namespace:
     add("--lookouts", type=int, default=2000, help="lookouts besides those of the listed travellers")
     add("--new-lookouts", type=int, default=20, help="lookouts to follow to the farthest port")
     add("--records-groups", type=int, default=3, help="groups that share the records")
+    add("--new-connections", action="store_true", help="connect for each call, as the Python client does")
     add("--seed", type=int, default=1, help="of the travellers and the losses")
     add("--keep", action="store_true", help="keep the nodes' folders and logs, which are under TMPDIR")
     add("--inside", type=Path, help=argparse.SUPPRESS)
@@ -71,11 +73,16 @@ class Shift:
 
     port: Host
     schedule: Sequence[Arrival]
+    new_connections: bool
+
+
+def lanes_of(port: Host, *, new_connections: bool) -> Lanes:
+    return Lanes(port.site, OFFICERS[port] if new_connections else keeping_connections(OFFICERS[port]))
 
 
 def work_shift(shift: Shift, start: float) -> list[Sample]:
     with shift.port.entered():
-        return Lanes(shift.port.site, OFFICERS[shift.port]).work(shift.schedule, start)
+        return lanes_of(shift.port, new_connections=shift.new_connections).work(shift.schedule, start)
 
 
 # Clients cannot be pickled, so the lanes' processes inherit them.
@@ -95,6 +102,7 @@ def install(installation: Installation, args: argparse.Namespace, everyone: Sequ
     note("joining the other regions")
     installation.join(installation.core[1:])
     run("cluster", "rebalance")
+    installation.add_audit_logs()
     note("joining the ports")
     installation.join(installation.ports)
     installation.spread_leaders()
@@ -119,7 +127,7 @@ def follow_lookouts(installation: Installation, port: Host, args: argparse.Names
         author.log_on(installation.banner)
     travellers = [officers.invent(draw, "USA", f"N{number:08}") for number in range(args.new_lookouts)]
     with port.entered():
-        watcher = Lanes(port.site, OFFICERS[port])
+        watcher = lanes_of(port, new_connections=args.new_connections)
         return [watcher.watch_new_lookout(traveller, office, author) for traveller in travellers]
 
 
@@ -141,6 +149,7 @@ def measure(args: argparse.Namespace) -> int:
         Shift(
             port,
             officers.arrivals(port.site, rate=args.rate, warm_up=args.warm_up, seconds=args.seconds, seed=args.seed),
+            args.new_connections,
         )
         for port in ports
     ]
@@ -156,14 +165,17 @@ def measure(args: argparse.Namespace) -> int:
     link_ms, led_before = measured_link_ms(farthest), leaders(installation)
 
     note("measuring checks and decisions")
+    metrics = [installation.metrics(host) for host in core]
     before, start = forwarder.packets(), time.monotonic() + START_SECONDS + args.warm_up
     with ProcessPoolExecutor(len(ports), multiprocessing.get_context("fork")) as pool:
         samples = [sample for found in pool.map(work_shift, shifts, [start] * len(shifts)) for sample in found]
+    audits = waits.audit_table(metrics, [installation.metrics(host) for host in core])
     packets, led_after = forwarder.packets().since(before), leaders(installation)
     print(f"Three regions and {len(ports)} ports; {args.rate:g} travellers a second at each for {args.seconds:g} s.")
     print("a / b is p50 / p99. A link trip is the round trip from a port to its region; a quorum trip is that to its")
-    print("second nearest core node. Each wait includes a TLS handshake with the port's node, and any retries.\n")
-    print(waits.wait_table(samples, "check"), waits.wait_table(samples, "decision"), sep="\n\n", end="\n\n")
+    handshake = "always" if args.new_connections else "only if no kept connection is idle"
+    print(f"second nearest core node. A wait includes any retries, and a TLS handshake {handshake}.\n")
+    print(waits.wait_table(samples, "check"), waits.wait_table(samples, "decision"), audits, sep="\n\n", end="\n\n")
     print(f"Leaders: {led_before}" + ("." if led_after == led_before else f"; at the end: {led_after}."))
     print(f"Packets: {packets.sent}, {packets.lost} lost, {packets.late} over {LATE_SECONDS * 1000:g} ms late.")
     print(f"The farthest port's link is set to {farthest.site.link_ms} ms and measures {link_ms:.1f} ms.\n", flush=True)

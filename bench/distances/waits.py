@@ -3,6 +3,7 @@
 import math
 from collections.abc import Sequence
 
+from network import BETWEEN_REGIONS, REGIONS
 from officers import KINDS, Sample, Spread
 
 
@@ -50,6 +51,20 @@ def spread_table(spreads: Sequence[Spread]) -> str:
     }
     rows = [[name, str(len(values)), pair(values, 0)] for name, values in columns.items()]
     return table(["from sending a lookout until", "count", "ms"], rows)
+
+
+def audit_table(before: Sequence[str], after: Sequence[str]) -> str:
+    """From the core nodes' metrics. A node that leads its log waits for its nearest follower, and no other node."""
+
+    def total(metrics: str, part: str) -> float:
+        lines = (line for line in metrics.splitlines() if line.startswith(f"portcullis_audit_release_seconds_{part}"))
+        return sum(float(line.split()[-1]) for line in lines)
+
+    rows = []
+    for region, trips, first, last in zip(REGIONS, BETWEEN_REGIONS, before, after, strict=True):
+        count, seconds = (total(last, part) - total(first, part) for part in ("count", "sum"))
+        rows.append([region, str(sorted(trips)[1]), f"{count:.0f}", f"{seconds * 1000 / count:.0f}" if count else ""])
+    return table(["core node", "nearest follower, ms", "audit events", "mean commit, ms"], rows)
 
 
 def faults(samples: Sequence[Sample], spreads: Sequence[Spread | None]) -> list[str]:

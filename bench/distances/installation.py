@@ -194,14 +194,17 @@ class Installation:
         for group, region in REGIONAL_LOGS.items():
             self.run("cluster", "placement", "add-audit-group", group, f"--region={region}")
         self.until("the regional audit logs", self.is_placed)
-        # Until a rebalance lists the new logs, a node that holds `audit-0` keeps using that.
-        self.run("cluster", "rebalance")
 
     def spread_leaders(self) -> None:
         for index, group in enumerate(self.placement()["groups"]):
             leader = wanted_leader(group["group"], index)
-            if group["leader"] != leader:
+            if group["group"] not in REGIONAL_LOGS and group["leader"] != leader:
                 self.run("cluster", "transfer-leader", group["group"], f"--to={leader}")
+        self.until("each region to lead its audit log", self.regions_lead_their_logs)
+
+    def regions_lead_their_logs(self) -> bool:
+        leaders = {group["group"]: group["leader"] for group in self.placement()["groups"]}
+        return all(leaders.get(log) == wanted_leader(log, 0) for log in REGIONAL_LOGS)
 
     def authorise_islands(self) -> None:
         # A session belongs to one station, and the contexts of a user share it.

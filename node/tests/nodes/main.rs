@@ -6,6 +6,7 @@
 mod ailments;
 mod audit;
 mod audit_leader;
+mod audit_regions;
 mod batch;
 mod budgets;
 mod cases;

@@ -5,9 +5,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use model::audit::event::EventDraft;
+use model::audit::groups::AuditGroups;
 use model::audit::merkle::Hash;
 use model::base::ids::GroupId;
 use model::base::known_bugs::{KnownBug, planted};
+use model::cluster::layout::Layout;
 use model::command::append::AppendEvents;
 use model::command::envelope::Envelope;
 use model::command::{Command, Outcome};
@@ -103,7 +105,7 @@ impl Home {
             let logs = state.audit_groups()?;
             Ok(match &layout {
                 Some(layout) => {
-                    let (groups, rotated) = logs.preferred_under(layout, me, &self.region);
+                    let (groups, rotated) = logs.preferred_under(&with_founders(layout, &logs), me, &self.region);
                     Preference { groups, rotated, nearest: rotated }
                 }
                 None => {
@@ -116,6 +118,15 @@ impl Home {
         let order = known.order(self.turn.fetch_add(1, Ordering::Relaxed), leads);
         Ok(order.iter().flat_map(|group| self.groups.get(*group)).collect())
     }
+}
+
+/// The holders of a layout, and of the logs that were added after it was stored. Those are on their founders.
+fn with_founders(layout: &Layout, logs: &AuditGroups) -> Layout {
+    let mut holders = layout.holders.clone();
+    for (number, added) in &logs.0 {
+        holders.entry(GroupId::Audit(*number)).or_insert_with(|| added.founders.keys().copied().collect());
+    }
+    Layout { holders, ..Layout::default() }
 }
 
 impl Preference {

@@ -5,13 +5,15 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use futures_util::future::join;
 use model::audit::leaf::Leaf;
 use model::base::ids::{GroupId, NodeId};
-use model::storage::tables::NODES;
 use raft::error::GroupError;
 use raft::group::{Group, Step};
 use raft::groups::Groups;
 use tokio_util::sync::CancellationToken;
+
+use super::regional;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of consecutive checks that must choose the same successor.
@@ -74,12 +76,16 @@ fn successor(leader: NodeId, candidates: &[NodeId], answers: &Counts, led: &Coun
 
 /// Runs until the node stops, and acts on the logs that it leads.
 pub async fn keep(groups: Groups, stopping: CancellationToken) {
+    stopping.run_until_cancelled(join(follow_load(&groups), regional::keep(&groups))).await;
+}
+
+async fn follow_load(groups: &Groups) {
     let mut tenures = BTreeMap::<GroupId, Tenure>::new();
-    while stopping.run_until_cancelled(groups.pause(CHECK_INTERVAL)).await.is_some() {
+    loop {
+        groups.pause(CHECK_INTERVAL).await;
         let logs: Vec<Group> = groups.audit().cloned().collect();
         for log in logs {
-            let step = Box::pin(step(&groups, &log, tenures.entry(log.id()).or_default()));
-            if let Some(Err(error)) = stopping.run_until_cancelled(step).await {
+            if let Err(error) = Box::pin(step(groups, &log, tenures.entry(log.id()).or_default())).await {
                 tracing::info!(group = %log.id(), %error, "leadership did not follow the load");
             }
         }
@@ -103,7 +109,7 @@ async fn step(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<(), G
 fn evaluate(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<Option<NodeId>, GroupError> {
     let size = log.read(|state| state.shards())?.size();
     let sample = tenure.size.replace(size).map_or(0, |before| size.saturating_sub(before)).min(SAMPLE_MAX) as usize;
-    let mut candidates = log.fit_voters();
+    let mut candidates = regional::candidates(groups, log)?;
     candidates.retain(|node| !tenure.is_barred(*node));
     if sample < ANSWERS_MIN || candidates.is_empty() {
         return Ok(None);
@@ -117,23 +123,7 @@ fn evaluate(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<Option<
         }
     }
     groups.audit().filter_map(Group::leader).for_each(|leader| *led.entry(leader).or_default() += 1);
-    let candidates = in_its_region(groups, log.id(), candidates)?;
     Ok(successor(groups.router().me(), &candidates, &answers, &led))
-}
-
-/// Keeps the nodes in the log's region. A regional log may have voters in other regions, which use it while their own
-/// log is down, but they must not lead it.
-fn in_its_region(groups: &Groups, log: GroupId, nodes: Vec<NodeId>) -> Result<Vec<NodeId>, GroupError> {
-    groups.get(GroupId::Directory)?.read(|state| {
-        let (logs, mut kept) = (state.audit_groups()?, Vec::new());
-        let region = logs.regions().find(|(group, _)| *group == log).map_or("", |(_, region)| region);
-        for node in nodes {
-            if region.is_empty() || NODES.get(state.0, &node)?.is_some_and(|info| info.region == region) {
-                kept.push(node);
-            }
-        }
-        Ok(kept)
-    })
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ pub mod island;
 pub mod leadership;
 mod pipeline;
 mod publish;
+mod regional;
 pub(crate) mod relayed;
 mod released;
 pub(crate) mod spread;

@@ -3,6 +3,7 @@
 pub mod bootstrap;
 pub mod level;
 pub mod placement;
+mod regional_leaders;
 pub mod repair;
 pub mod retention;
 pub mod scale;

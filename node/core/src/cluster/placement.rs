@@ -24,6 +24,7 @@ use raft::groups::Groups;
 use raft::outbox::of_the_cluster;
 use tokio_util::sync::CancellationToken;
 
+use super::regional_leaders::RegionalLeaders;
 use crate::audit::Pipeline;
 use crate::runtime::error::ApiError;
 
@@ -130,22 +131,33 @@ impl Survey {
         Self::without(&dead, groups, &Vec::from_iter(applied.placement.members.clone()), wait).await
     }
 
-    fn course<'a>(&'a self, applied: &'a Applied) -> Option<Course<'a>> {
+    fn course<'a>(&'a self, cluster: &Cluster, applied: &'a Applied) -> Option<Course<'a>> {
         let layout = self.layout.as_deref()?;
-        Some(Course::new(self.cluster.clone(), self.reports.clone(), &applied.placement, layout))
+        Some(Course::new(cluster.clone(), self.reports.clone(), &applied.placement, layout))
+    }
+
+    fn regional_leaders<'a>(&'a self, applied: &'a Applied) -> RegionalLeaders<'a> {
+        RegionalLeaders { cluster: &self.cluster, reports: &self.reports, placement: &applied.placement }
     }
 
     /// The remaining steps, and what follows them.
     pub fn remaining_steps(&self, applied: &Applied) -> (Vec<(GroupId, Step)>, Next) {
-        self.course(applied).map_or_else(|| foresee(&self.cluster, &applied.placement), Course::foresee)
+        let (course, regional) = (self.course(&self.cluster, applied), self.regional_leaders(applied));
+        let (steps, end) = course.map_or_else(|| foresee(&self.cluster, &applied.placement), Course::foresee);
+        (steps.into_iter().filter_map(|(group, step)| Some((group, regional.revised(group, step)?))).collect(), end)
     }
 
-    /// The next step. A node with spooled events stays a member, since a removed node is soon switched off.
+    /// The next step.
     pub fn next(&self, applied: &Applied) -> Next {
-        if let Some(course) = self.course(applied) {
+        self.regional_leaders(applied).next(|cluster| self.next_from(cluster, applied))
+    }
+
+    /// A node with spooled events stays a member, since a removed node is soon switched off.
+    fn next_from(&self, cluster: &Cluster, applied: &Applied) -> Next {
+        if let Some(course) = self.course(cluster, applied) {
             return course.next();
         }
-        match next(&self.cluster, &applied.placement) {
+        match next(cluster, &applied.placement) {
             Next::Take(group, Step::Remove(node)) if self.spooling.contains(&node) => {
                 Next::Wait(group, format!("node {node} has not uploaded its spooled events"))
             }

@@ -277,6 +277,8 @@ pub struct Cluster {
     pub level: model::cluster::level::Level,
     /// The number of records groups at bootstrap.
     records_groups: u16,
+    /// The regions of the first nodes.
+    regions: &'static [&'static str],
     /// The runtime for clients.
     runtime: Runtime,
 }
@@ -454,6 +456,14 @@ impl Cluster {
         cluster
     }
 
+    /// Starts a new cluster whose nodes are in these regions.
+    pub fn in_regions(regions: &'static [&'static str]) -> Self {
+        let mut cluster = Self::unstarted(Cuts::default(), false, model::cluster::level::Level::NEWEST);
+        cluster.regions = regions;
+        cluster.power_on();
+        cluster
+    }
+
     fn of_three_at(cuts: Cuts, gated: bool, level: model::cluster::level::Level) -> Self {
         let mut cluster = Self::unstarted(cuts, gated, level);
         cluster.power_on();
@@ -495,6 +505,7 @@ impl Cluster {
             ceremony: None,
             level,
             records_groups: 2,
+            regions: &[],
             runtime,
         }
     }
@@ -566,6 +577,7 @@ impl Cluster {
         };
         let config = Config {
             port: if self.ports.contains(id) { self.port_code } else { "none" }.into(),
+            region: self.regions.get(node - 1).copied().unwrap_or("test").into(),
             gated: self.gated,
             ceremony: self.ceremony.clone(),
             backups: Schedule { logs_every: Duration::from_millis(300), ..Default::default() },

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use futures_util::future::try_join_all;
 use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::records::case::CaseKey;
 use model::records::record::RecordKind;
@@ -13,6 +14,9 @@ use node_core::services::writing::handlers::Reply;
 use proto::v1 as message;
 
 use crate::service::CaseService;
+
+/// The rows that are built in parallel. Each asks the records groups whether its documents are restricted to primary.
+const READ_TOGETHER: usize = 64;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Queue {
@@ -51,8 +55,12 @@ impl CaseService {
                 None => groups.push(vec![seen]),
             }
         }
-        for mut members in groups {
-            parties.push(self.party_summary(admitted, &mut members).await?);
+        for part in groups.chunks_mut(READ_TOGETHER) {
+            let mut reads = Vec::new();
+            for members in part {
+                reads.push(self.party_summary(admitted, members));
+            }
+            parties.append(&mut try_join_all(reads).await?);
         }
         let body = message::ListPartiesResponse { parties, next_page_token, audit: None };
         self.release_cases(admitted, &page.headers, Vec::new(), body).await
@@ -66,8 +74,9 @@ impl CaseService {
     ) -> Reply<message::ListCasesResponse> {
         let (page, next_page_token) = self.queue_page(admitted, request, queue).await?;
         let mut cases = Vec::new();
-        for seen in &page.rows {
-            cases.push(self.case_reader.case_summary(admitted, seen).await?);
+        for part in page.rows.chunks(READ_TOGETHER) {
+            let reads = Vec::from_iter(part.iter().map(|seen| self.case_reader.case_summary(admitted, seen)));
+            cases.append(&mut try_join_all(reads).await?);
         }
         let body = message::ListCasesResponse { cases, next_page_token, audit: None };
         self.release_cases(admitted, &page.headers, Vec::new(), body).await

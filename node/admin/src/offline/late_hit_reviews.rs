@@ -1,5 +1,8 @@
 //! Records what a port's supervisors did about its late hits.
 
+use std::collections::BTreeMap;
+
+use futures_util::future::try_join;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
@@ -53,10 +56,13 @@ impl IslandService {
         admitted: &Admitted,
         request: message::LateHitsRequest,
     ) -> Result<Released<message::LateHitReviewsResponse>, ApiError> {
-        let page = self.late_hits_page(admitted, &request).await?;
-        let (collection, mut reviews) = (marks(&admitted.caller.port), Vec::new());
+        let events = self.late_events(admitted, &request).await?;
+        let (collection, ids) = (marks(&admitted.caller.port), events.ids());
+        let (page, entries) =
+            try_join(self.late_hits_page(admitted, events), self.entries.get_many(collection, &ids)).await?;
+        let (entries, mut reviews) = (BTreeMap::from_iter(ids.into_iter().zip(entries)), Vec::new());
         for found in page.found {
-            let entry = self.entries.get(collection, &found.id).await?;
+            let entry = entries.get(&found.id).and_then(Option::as_ref);
             let mark: Mark = entry.map(|entry| entry.json()).transpose()?.unwrap_or_default();
             reviews.push(message::LateHitReview {
                 id: found.id,

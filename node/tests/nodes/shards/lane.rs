@@ -34,7 +34,7 @@ pub(super) fn is_lost(cluster: &Cluster, id: RecordId) -> bool {
 }
 
 /// The number of a new passport of Ann Lee in the group that will be lost.
-fn issue(cluster: &Cluster, status: &str, series: char) -> String {
+pub(super) fn issue(cluster: &Cluster, status: &str, series: char) -> String {
     let is_placed = |number: &String| {
         let document = json!({ "kind": "passport", "number": number, "country": "DEU", "names": ["Ann Lee"],
             "birth_date": "1970-01-02", "status": status });
@@ -44,11 +44,11 @@ fn issue(cluster: &Cluster, status: &str, series: char) -> String {
     (10..99).map(|serial| format!("{series}44773{serial}")).find(is_placed).unwrap()
 }
 
-fn impostor(number: &str) -> Value {
+pub(super) fn impostor(number: &str) -> Value {
     json!({ "name": "Boris Quist", "birth_date": "1991-08-23", "document": number, "document_country": "DEU" })
 }
 
-fn party(number: &str) -> Value {
+pub(super) fn party(number: &str) -> Value {
     json!({ "lane": "1", "travellers": [impostor(number)] })
 }
 

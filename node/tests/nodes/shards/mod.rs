@@ -9,6 +9,7 @@ mod growth;
 mod joining;
 mod journal;
 mod lane;
+mod lists;
 mod new_lookouts;
 mod placement;
 mod pointers;

@@ -9,9 +9,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use model::audit::event::EventDraft;
 use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::{GroupId, RecordId, RequestId};
+use model::base::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use model::base::time::{Entropy, UnixMillis};
 use model::cluster::feature::Feature;
 use model::command::entries::{Action, EntryChange, WriteEntries};
@@ -45,9 +47,24 @@ const MOVING: Duration = Duration::from_millis(20);
 const REROUTE: Duration = Duration::from_secs(1);
 /// The polling interval for a group on other nodes.
 const POLL: Duration = Duration::from_millis(200);
+/// The entries that are read in parallel while each needs its own query.
+const SINGLE_READS_MAX: usize = 32;
 
 queries! {
     heavy EntryGet { id: EntryId } -> Option<StoredEntry> = |state, _| ENTRIES.get(state.0, id);
+    /// The longest prefix of the wanted entries that fits a page. From feature level 15.
+    heavy EntryGetMany { ids: Vec<EntryId> } -> Vec<Option<StoredEntry>> = |state, _| {
+        let (mut page, mut bytes) = (Vec::new(), 0);
+        for id in ids {
+            let entry: Option<StoredEntry> = ENTRIES.get(state.0, id)?;
+            bytes += entry.as_ref().map_or(0, |it| it.sealed.ciphertext.len());
+            page.push(entry);
+            if bytes > PAGE_BYTES_MAX {
+                break;
+            }
+        }
+        Ok(page)
+    };
     heavy EntryList {
         of: Collection, prefix: String, after: Option<String>, reversed: bool, limit: usize, now: UnixMillis,
     } -> Page<StoredEntry> = |state, _| {
@@ -117,6 +134,32 @@ impl Entries {
     pub async fn get(&self, of: Collection, key: &str) -> Result<Option<Entry>, ApiError> {
         let stored = self.query(of, EntryGet { id: of.entry(key) }).await?;
         stored.filter(|entry| entry.is_live(self.keys.now())).map(|entry| self.open(entry)).transpose()
+    }
+
+    /// Like `get` for each of these keys, a page per round trip.
+    #[doc(hidden)]
+    pub async fn get_many(&self, of: Collection, keys: &[String]) -> Result<Vec<Option<Entry>>, ApiError> {
+        // Below the level of this feature, a replica may not know `EntryGetMany`.
+        let reads_pages = self.groups.get(GroupId::Directory)?.machine().level().has(Feature::HistoryRechecks);
+        let (page_max, mut found) = (if reads_pages { PAGE_MAX } else { SINGLE_READS_MAX }, Vec::new());
+        while found.len() < keys.len() {
+            let ids = Vec::from_iter(keys[found.len()..].iter().take(page_max).map(|key| of.entry(key)));
+            let count = ids.len();
+            let page = if reads_pages {
+                self.query(of, EntryGetMany { ids }).await?
+            } else {
+                let reads = Vec::from_iter(ids.into_iter().map(|id| self.query(of, EntryGet { id })));
+                try_join_all(reads).await?
+            };
+            if !(1..=count).contains(&page.len()) {
+                return Err(ApiError::Internal(format!("{} entries were returned for {count} keys", page.len())));
+            }
+            for stored in page {
+                let live = stored.filter(|entry| entry.is_live(self.keys.now()));
+                found.push(live.map(|entry| self.open(entry)).transpose()?);
+            }
+        }
+        Ok(found)
     }
 
     /// Like `get`, for a worker on the collection's leader. Fails on a node without a replica.

@@ -86,7 +86,8 @@ pub fn marks(port: &PortId) -> Collection {
 /// The event ids of the still tracked late hits with these index keys, newest first.
 pub async fn tracked(logs: &Logs, ways: &[FoundBy], now: UnixMillis) -> Result<Vec<String>, ApiError> {
     let ranges = logs.within(Some(now.before(TRACKED_MS)), None).await?;
-    let (mut reading, mut ids) = (logs.read(ways, ranges, Order::NewestFirst), Vec::new());
+    let (mut reading, mut ids) =
+        (logs.read(ways, ranges, Order::NewestFirst).expecting(LIST_LOOKED_AT_MAX), Vec::new());
     while ids.len() < LIST_LOOKED_AT_MAX {
         let Some(merged) = reading.next().await? else { break };
         let unreadable = |error| ApiError::Internal(format!("audit leaf {}: {error}", merged.index));

@@ -14,6 +14,7 @@ pub mod correct_fields;
 pub mod crossing_versions;
 pub mod crossings;
 pub mod dispose;
+mod encounter_rows;
 pub mod evidence;
 pub mod examine;
 pub mod flagged;

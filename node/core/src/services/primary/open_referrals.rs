@@ -42,6 +42,8 @@ pub fn unchecked_partners(annex: &Annex) -> Vec<String> {
 
 /// The most referrals that are looked at, newest first. The limit applies separately to pending and to stored ones.
 const SCANNED_MAX: usize = 5_000;
+/// The referrals whose pending decisions and documents are read in parallel.
+const READ_TOGETHER: usize = 64;
 
 struct Referred {
     id: RecordId,
@@ -70,33 +72,41 @@ impl PrimaryService {
         let mut body = message::ReferralsResponse { more, offline: admitted.on_island, ..Default::default() };
         let (mut results, mut decisions, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
         let mut quoted = Vec::new();
-        for referred in &known {
-            let Details::Secondary(referral @ Secondary { outcome: None, .. }) = &referred.case.details else {
-                continue;
-            };
+        let undecided = Vec::from_iter(known.iter().filter_map(|referred| match &referred.case.details {
+            Details::Secondary(referral @ Secondary { outcome: None, .. }) => Some((referred, referral)),
+            _ => None,
+        }));
+        'page: for part in undecided.chunks(READ_TOGETHER) {
             admitted.left()?;
-            let (ending, is_incomplete) = self.final_decisions(admitted, &reach, referred, &referral.crossing).await?;
-            body.more |= is_incomplete;
-            // Each decision ends one referral, even among namesakes.
-            if ending.into_iter().any(|id| decisions.insert(id)) {
-                continue;
+            let mut reads = Vec::new();
+            for &(referred, referral) in part {
+                let ending = self.final_decisions(admitted, &reach, referred, &referral.crossing);
+                reads.push(join(ending, self.open_referral(admitted, &reach, referred, referral)));
             }
-            if results.len() == PAGE_MAX || bytes > PAGE_BYTES_MAX {
-                body.more = true;
-                break;
+            let answers = join_all(reads).await;
+            for (&(referred, _), (ending, mut row)) in part.iter().zip(answers) {
+                let (ending, is_incomplete) = ending?;
+                body.more |= is_incomplete;
+                // Each decision ends one referral, even among namesakes.
+                if ending.into_iter().any(|id| decisions.insert(id)) {
+                    continue;
+                }
+                if results.len() == PAGE_MAX || bytes > PAGE_BYTES_MAX {
+                    body.more = true;
+                    break 'page;
+                }
+                for found in
+                    referred.case.matches.iter().filter(|it| it.hit.is_some() && it.verdict != MatchVerdict::Rejected)
+                {
+                    let instructions = self.case_reader.instructions_for(admitted, found)?;
+                    quoted.extend((!instructions.is_empty()).then_some(found.lookout));
+                    row.instructions.extend(instructions);
+                }
+                fetched.insert(referred.id, referred.stored.clone());
+                bytes += row.encoded_len();
+                results.push(audit_reference(referred.id, 0));
+                body.referrals.push(row);
             }
-            let mut row = self.open_referral(admitted, &reach, referred, referral).await;
-            for found in
-                referred.case.matches.iter().filter(|it| it.hit.is_some() && it.verdict != MatchVerdict::Rejected)
-            {
-                let instructions = self.case_reader.instructions_for(admitted, found)?;
-                quoted.extend((!instructions.is_empty()).then_some(found.lookout));
-                row.instructions.extend(instructions);
-            }
-            fetched.insert(referred.id, referred.stored.clone());
-            bytes += row.encoded_len();
-            results.push(audit_reference(referred.id, 0));
-            body.referrals.push(row);
         }
         let payload = EventPayload { results, beside: Beside::of(quoted, Vec::new()), ..admitted.payload() };
         self.requests

@@ -2,7 +2,7 @@
 //! Unlike the audit log, it shows authorised users only who was at a lane and the outcome, and nothing of hidden
 //! lookouts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::audit::beside::Beside;
@@ -26,7 +26,7 @@ use crate::gate::Admitted;
 use crate::records::Records;
 use crate::runtime::error::ApiError;
 use crate::services::audit_events::visibility::{AuditRedactor, Redaction};
-use crate::services::crossings::CrossingReader;
+use crate::services::crossings::{CrossingReader, VisibleCrossing};
 use crate::services::partners::consult::Consultation;
 use crate::services::primary::QUERY_HISTORY;
 use crate::services::reading::RecordReader;
@@ -160,14 +160,12 @@ impl QueryHistory {
             ranges = ranges.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
         }
         let ways = wanted.ways(self);
-        let reading = logs.read(&ways, ranges, Order::NewestFirst);
+        let reading = logs.read(&ways, ranges, Order::NewestFirst).expecting(size + 1);
         let Page { queries, next } = self.newest_queries(reading, &wanted, size, &mut redaction).await?;
-        let mut shown = Vec::new();
-        let mut encounters = Vec::new();
-        for (encounter, mut query) in queries {
-            query.dispositions = self.dispositions(admitted, encounter).await?;
-            encounters.push(encounter);
-            shown.push(query);
+        let (encounters, mut shown): (Vec<RequestId>, Vec<message::QueryRecord>) = queries.into_iter().unzip();
+        let mut crossings = self.visible_crossings(admitted, &encounters).await?;
+        for (encounter, query) in encounters.iter().zip(&mut shown) {
+            query.dispositions = dispositions(crossings.remove(encounter).unwrap_or_default());
         }
         let next_page_token =
             next.map(|next| self.records.encrypt_page_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
@@ -266,13 +264,35 @@ impl QueryHistory {
         Ok(None)
     }
 
-    /// The decisions in an encounter's visible crossings, by traveller position.
-    async fn dispositions(&self, admitted: &Admitted, encounter: RequestId) -> Result<Vec<String>, ApiError> {
-        let wanted = crossing::Wanted { encounter: Some(encounter), ..Default::default() };
-        let mut crossings = self.crossings.newest_crossings(admitted, &wanted, TRAVELLERS_MAX).await?;
-        crossings.sort_by_key(|one| (one.crossing.place, one.header.id));
-        Ok(crossings.into_iter().map(|one| one.crossing.disposition).collect())
+    /// The visible crossings of each encounter, newest first. Only their decisions may be shown, because documents that
+    /// are restricted to primary are not removed.
+    async fn visible_crossings(
+        &self,
+        admitted: &Admitted,
+        encounters: &[RequestId],
+    ) -> Result<BTreeMap<RequestId, Vec<VisibleCrossing>>, ApiError> {
+        let mut found = BTreeMap::<RequestId, Vec<VisibleCrossing>>::new();
+        let Some(records) = self.stored_crossings_of_all(encounters).await? else {
+            for encounter in encounters {
+                let wanted = crossing::Wanted { encounter: Some(*encounter), ..Default::default() };
+                found.insert(*encounter, self.crossings.newest_crossings(admitted, &wanted, TRAVELLERS_MAX).await?);
+            }
+            return Ok(found);
+        };
+        for record in records {
+            if let Some(one) = self.crossings.open_crossing(admitted, Some(record), true).await? {
+                found.entry(one.crossing.encounter).or_default().push(one);
+            }
+        }
+        Ok(found)
     }
+}
+
+/// The decisions in an encounter's newest crossings, by traveller position.
+fn dispositions(mut crossings: Vec<VisibleCrossing>) -> Vec<String> {
+    crossings.truncate(TRAVELLERS_MAX);
+    crossings.sort_by_key(|one| (one.crossing.place, one.header.id));
+    crossings.into_iter().map(|one| one.crossing.disposition).collect()
 }
 
 /// Encodes log positions for a page token. The tokens of different lists are told apart by their length, so commas are

@@ -84,6 +84,11 @@ queries! {
     archived LogReceipt { receipt: Hash } -> (u64, Option<Indexed>) =
         |state, _| Ok((state.shards()?.size(), leaf_of(state, receipt)?));
     archived LogLeaf { index: u64 } -> Option<StoredLeaf> = |state, _| LEAVES.get(state.0, index);
+    /// The first of these leaves that exist and fit a page. From feature level 15.
+    archived LogLeaves { indexes: Vec<u64> } -> Vec<Indexed> = |state, _| {
+        let size = state.shards()?.size();
+        leaves_at(state, &Vec::from_iter(indexes.iter().copied().filter(|index| *index < size)))
+    };
     /// The log's size and the leaves from an index, or else the newest.
     archived LogSlice { from: Option<u64>, limit: usize } -> (u64, Vec<Indexed>) = |state, _| {
         let rows = match from {

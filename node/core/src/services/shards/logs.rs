@@ -160,6 +160,16 @@ struct Part<'a> {
 }
 
 impl Reading<'_> {
+    /// Starts with pages of this many leaves, for a caller that will read as many. That saves the round trips for the
+    /// smaller pages.
+    #[doc(hidden)]
+    pub fn expecting(mut self, leaves: usize) -> Self {
+        for part in &mut self.parts {
+            part.limit = leaves.clamp(ROWS_FIRST, ROWS_MAX);
+        }
+        self
+    }
+
     /// The position in each log at which a later scan would resume.
     pub fn places(&self) -> Vec<u64> {
         let position = |part: &Part<'_>| if self.order == Order::OldestFirst { part.left.start } else { part.left.end };

@@ -2,6 +2,7 @@
 
 pub mod copy_age;
 pub mod health;
+mod leaves;
 pub mod log_reads;
 pub mod logs;
 pub mod reach;

@@ -1,11 +1,12 @@
 //! A world: everything that a seed determines, in a readable and serialisable form.
 
 use std::fmt;
+use std::time::Duration;
 
 use model::base::ids::GroupId;
 use model::base::limits::FOUNDERS_MAX;
 use model::cluster::level::Level;
-use raft::groups::Timings;
+use raft::groups::{LogLimits, Timings};
 use serde::{Deserialize, Serialize};
 
 use crate::family::{self, Family};
@@ -32,6 +33,9 @@ pub struct World {
     pub election_ms: (u64, u64),
     pub snapshot_entries: u64,
     pub keep_entries: u64,
+    /// None: the nodes' own limits, which no run reaches.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_bytes: Option<LogBytes>,
     /// The maximum message latency within a region, and between regions.
     pub latency_ms: (u64, u64),
     pub sync_us: (u64, u64),
@@ -112,6 +116,36 @@ pub struct World {
     pub faults: Vec<Fault>,
 }
 
+/// Small values for the [`LogLimits`] of every node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogBytes {
+    pub snapshot: u64,
+    pub pause_ms: u64,
+    pub keep: u64,
+    pub lagging: u64,
+}
+
+impl LogBytes {
+    fn draw(seed: u64) -> Option<Self> {
+        let mut rng = Rng::new(seed, LOG_BYTES_STREAM);
+        (seed >= LOG_BYTES_FIRST_SEED && rng.percent(LOG_BYTES_PERCENT)).then(|| Self {
+            snapshot: *rng.pick(&[1_000, 4_000, 16_000]).unwrap_or(&4_000),
+            pause_ms: *rng.pick(&[0, 2_000, 5_000]).unwrap_or(&0),
+            keep: *rng.pick(&[0, 500, 4_000]).unwrap_or(&0),
+            lagging: *rng.pick(&[4_000, 64_000]).unwrap_or(&4_000),
+        })
+    }
+
+    pub fn limits(self) -> LogLimits {
+        LogLimits {
+            snapshot_bytes: self.snapshot,
+            snapshot_pause: Duration::from_millis(self.pause_ms),
+            keep_bytes: self.keep,
+            lagging_bytes: self.lagging,
+        }
+    }
+}
+
 /// A port with a node of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Port {
@@ -180,6 +214,11 @@ const EDITS_STREAM: u64 = 56_955;
 /// The percentage of unsharded worlds without authentication that have manifests. All such sharded worlds do.
 const MANIFESTS_PERCENT: u64 = 25;
 const MANIFESTS_STREAM: u64 = 79;
+/// The percentage of worlds whose logs are cut after a few kilobytes. Lower seeds have none, so that the worlds of
+/// `bug-seeds.txt` do not change.
+const LOG_BYTES_PERCENT: u64 = 50;
+const LOG_BYTES_FIRST_SEED: u64 = 100_000;
+const LOG_BYTES_STREAM: u64 = 16_384;
 /// The time before an overnight outage, in which lookouts are entered.
 const EVENING_MS: u64 = 5_000;
 /// The accounts that the bootstrap creates besides those of officers, agencies, strangers and auditors.
@@ -220,6 +259,7 @@ impl World {
             election_ms: (election_min, election_min + rng.between(150, 400)),
             snapshot_entries: *rng.pick(&[20, 50, 100, 400]).unwrap_or(&100),
             keep_entries: *rng.pick(&[0, 5, 20, 100]).unwrap_or(&5),
+            log_bytes: LogBytes::draw(seed),
             latency_ms: (rng.between(1, 4), rng.between(4, 40)),
             sync_us: (100, rng.between(300, 6_000)),
             // Longer than in production: commits are the simulation's largest cost, and pending changes are searched
@@ -452,6 +492,9 @@ impl fmt::Display for World {
             "  heartbeat {} ms, elections after {}-{} ms, snapshot every {} entries, {} kept behind it",
             self.heartbeat_ms, self.election_ms.0, self.election_ms.1, self.snapshot_entries, self.keep_entries
         )?;
+        if let Some(LogBytes { snapshot, pause_ms, keep, lagging }) = self.log_bytes {
+            writeln!(f, "  or after {snapshot} bytes and {pause_ms} ms; {keep} kept, {lagging} for a lagging member")?;
+        }
         writeln!(
             f,
             "  messages up to {} ms in a region and {} ms between two, syncs {}-{} us, indexed every {} ms, {} ms of work",
@@ -528,5 +571,20 @@ impl fmt::Display for World {
             writeln!(f, "  {fault}")?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn some_worlds_of_each_family_cut_their_logs_by_bytes_but_none_of_the_low_seeds() {
+        let count = |first: u64| (first..first + 40).filter(|seed| World::of(*seed).log_bytes.is_some()).count();
+        assert_eq!(count(LOG_BYTES_FIRST_SEED - 40), 0);
+        let others = [Family::Swarm, Family::Beyond, Family::Raft].map(|family| family.seeds().start);
+        for first in others.into_iter().chain([LOG_BYTES_FIRST_SEED]) {
+            assert!((1..40).contains(&count(first)), "from seed {first}");
+        }
     }
 }

@@ -3,6 +3,10 @@
 //! The sync rule: an append is acknowledged, or a vote answered, only after a sync that started after the
 //! write has returned. One sync covers the concurrent appends of all groups.
 
+mod sizes;
+
+pub(crate) use sizes::Sizes;
+
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
@@ -34,12 +38,13 @@ const RECENT_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub struct Logs {
     store: Arc<dyn Store>,
     flusher: Arc<Flusher>,
+    sizes: Arc<Mutex<BTreeMap<GroupId, Sizes>>>,
 }
 
 impl Logs {
     /// Starts the flush worker over a store. It ends when the last log is dropped.
     pub fn start(store: Arc<dyn Store>, metrics: LogMetrics) -> Self {
-        Self { flusher: Arc::new(Flusher::start(store.clone(), metrics)), store }
+        Self { flusher: Arc::new(Flusher::start(store.clone(), metrics)), store, sizes: Arc::default() }
     }
 
     /// The store.
@@ -119,6 +124,11 @@ impl Recent {
 }
 
 impl LogStore {
+    /// Gives access to the sizes of the group's entries, which all handles of its log share.
+    pub(crate) fn with_sizes<T>(&self, access: impl FnOnce(&mut Sizes) -> T) -> T {
+        access(self.logs.sizes.lock().unwrap_or_else(PoisonError::into_inner).entry(self.group).or_default())
+    }
+
     fn recent(&self) -> std::sync::MutexGuard<'_, Recent> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -331,6 +341,7 @@ impl RaftLogStorage<Config> for LogStore {
             ops.push(self.committed_row(committed)?);
         }
         self.write(ops)?;
+        self.with_sizes(|sizes| fresh.iter().for_each(|(entry, bytes)| sizes.push(entry.log_id.index, *bytes)));
         {
             let mut recent = self.recent();
             fresh.into_iter().for_each(|(entry, bytes)| recent.push(entry, bytes));
@@ -345,6 +356,7 @@ impl RaftLogStorage<Config> for LogStore {
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {
         let from = last.map_or(0, |last| last.index + 1);
         self.recent().truncate_from(from);
+        self.with_sizes(|sizes| sizes.truncate_from(from));
         self.write(vec![Op::DeleteRange(keys::entry(self.group, from), keys::entry(self.group, u64::MAX))])?;
         self.logs.sync().await
     }
@@ -357,9 +369,40 @@ impl RaftLogStorage<Config> for LogStore {
             let gone = std::mem::replace(&mut recent.entries, kept);
             recent.bytes -= gone.values().map(|(bytes, _)| bytes).sum::<usize>();
         }
+        self.with_sizes(|sizes| sizes.purge(upto.index));
         self.write(vec![
             Op::Put(keys::purged(self.group), stored),
             Op::DeleteRange(keys::entry(self.group, 0), keys::entry(self.group, upto.index + 1)),
         ])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft::EntryPayload;
+    use openraft::type_config::TypeConfigExt;
+
+    use super::*;
+    use crate::metrics::Registry;
+    use crate::storage::Engine;
+    use crate::storage::memory::MemoryEngine;
+    use crate::types::LeaderId;
+
+    fn entry(index: u64) -> Entry {
+        Entry { log_id: LogId::new(LeaderId { term: 1, node_id: 1 }, index), payload: EntryPayload::Blank }
+    }
+
+    #[tokio::test]
+    async fn every_handle_of_a_log_knows_the_sizes_of_its_entries() {
+        let engine = MemoryEngine::default();
+        let logs = Logs::start(engine.log().expect("opens"), LogMetrics::new(&Registry::default()).expect("registers"));
+        let bytes = |group| logs.group(group).with_sizes(|sizes| sizes.between(0, u64::MAX));
+        let (group, each) = (GroupId::Records(0), encode_entry(&entry(1)).expect("encodes").len() as u64);
+        let (mut log, (acknowledge, _acknowledged)) = (logs.group(group), Config::oneshot());
+        log.append([1, 2, 3, 4, 5].map(entry), IOFlushed::signal(acknowledge)).await.expect("appends");
+        assert_eq!([bytes(group), bytes(GroupId::Directory)], [5 * each, 0]);
+        log.truncate_after(Some(entry(4).log_id)).await.expect("truncates");
+        log.purge(entry(1).log_id).await.expect("purges");
+        assert_eq!(bytes(group), 3 * each);
     }
 }

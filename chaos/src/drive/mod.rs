@@ -509,6 +509,7 @@ impl Driver {
         let queues = std::mem::take(&mut node.slot.inside().queues);
         node.slot = Slot::default();
         node.slot.inside().queues = queues;
+        node.slot.inside().log_limits = self.world.log_bytes.map(|bytes| bytes.limits()).unwrap_or_default();
         let lost = self.readmitting.as_ref().filter(|lost| lost.node == id);
         node.slot.inside().directory = lost.map(|lost| lost.prepare(&mut config));
         event!(self.trace, "start {id} {}", node.incarnation);

@@ -14,7 +14,7 @@ use node::backup::Schedule;
 use node::config::{Capacity, Config, Start};
 use node::env::{Env, Indexes, Library, Network, Work};
 use node::{Node, NodeError, Options, reset};
-use raft::groups::Groups;
+use raft::groups::{Groups, LogLimits};
 use search::Tables;
 use tokio::sync::Notify;
 
@@ -88,6 +88,8 @@ pub struct ObservedState {
     pub archive_alerts: BTreeMap<String, f64>,
     /// Set if the node has lost its disk, and so runs the part of the program that resets it.
     pub directory: Option<DataDirectory>,
+    /// The limits that its logs get once it has started.
+    pub log_limits: LogLimits,
     stop: Option<Arc<Notify>>,
 }
 
@@ -95,6 +97,13 @@ impl Slot {
     /// Locks the observed state.
     pub fn inside(&self) -> MutexGuard<'_, ObservedState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes the replicas of a node that has started, and limits their logs.
+    fn started(&self, groups: &Groups) {
+        let mut inside = self.inside();
+        groups.limit_logs(inside.log_limits);
+        inside.groups = Some(groups.clone());
     }
 
     /// Asks the node to shut down gracefully.
@@ -229,7 +238,7 @@ pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace:
         Err(error) => return end(&slot, &error),
     };
     crate::event!(trace, "started {id}");
-    slot.inside().groups = Some(node.groups().clone());
+    slot.started(node.groups());
     if let Some(storage) = storage.clone() {
         let groups = node.groups().clone();
         drop(tokio::spawn(async move { reset::keep_peers(&groups, &*storage).await }));

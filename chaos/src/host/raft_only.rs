@@ -94,7 +94,7 @@ impl RaftNode {
     async fn run(&self, stop: &Notify, rng: &mut Rng) -> Result<(), Box<dyn Error + Send + Sync>> {
         let groups = self.start().await?;
         event!(self.trace, "started {}", self.config.node);
-        self.slot.inside().groups = Some(groups.clone());
+        self.slot.started(&groups);
         let failure = async {
             loop {
                 tokio::time::sleep(SAMPLE_INTERVAL).await;

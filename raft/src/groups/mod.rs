@@ -12,6 +12,7 @@ mod removed_leader;
 mod repair;
 mod reseed;
 mod seed;
+mod snapshots;
 mod sole_voter;
 mod throttle;
 mod witness;
@@ -20,6 +21,8 @@ pub(crate) use refill::OFFER;
 #[doc(hidden)]
 pub use reseed::{OpenObject, Reseed};
 pub use seed::{SEED_INDEX, Seed};
+#[doc(hidden)]
+pub use snapshots::LogLimits;
 pub(crate) use sole_voter::COMMITTED;
 #[doc(hidden)]
 pub use sole_voter::Committed;
@@ -103,8 +106,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const IDLE_POLLS: u32 = 10;
 /// Timeout for taking a snapshot.
 const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
-/// The minimum number of entries purged at once.
-const PURGED_AT_ONCE: u64 = 256;
 /// How long a starting node waits for its peers' records of it.
 const WITNESS_DEADLINE: Duration = Duration::from_millis(750);
 
@@ -171,6 +172,8 @@ struct Inner {
     logs: Logs,
     config: Arc<openraft::Config>,
     timings: Timings,
+    /// Unset: the defaults.
+    log_limits: OnceLock<LogLimits>,
     beat: Beat,
     metrics: GroupMetrics,
     stopping: CancellationToken,
@@ -259,6 +262,7 @@ impl Groups {
             logs,
             config,
             timings,
+            log_limits: OnceLock::new(),
             beat: Beat::of(timings.heartbeat_ms),
             metrics,
             stopping: CancellationToken::new(),
@@ -407,10 +411,10 @@ impl Groups {
     }
 
     fn spawn_group_tasks(&self, group: &Group) {
-        let Inner { groups, metrics, timings, .. } = &*self.0;
+        let Inner { groups, metrics, .. } = &*self.0;
         let Some(Hosted { tasks, stopping, .. }) = groups.get(&group.id()) else { return };
         tasks.spawn(outbox::deliver(self.clone(), group.clone(), stopping.clone(), metrics.clone()));
-        tasks.spawn(keep_snapshots(group.clone(), *timings, stopping.clone()));
+        tasks.spawn(stopping.clone().run_until_cancelled_owned(self.clone().keep_snapshots(group.clone())));
         let scrub =
             crate::scrub::keep(group.clone(), self.router().me(), self.0.engine.clone(), self.0.logs.store().clone());
         tasks.spawn(stopping.clone().run_until_cancelled_owned(scrub));
@@ -594,30 +598,6 @@ async fn refuse_log_that_went_back(
         }
     }
     Ok(())
-}
-
-/// Takes a snapshot whenever enough entries have been applied since the last one, and purges the log behind it.
-async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationToken) {
-    let work = async {
-        loop {
-            group.pause(POLL_INTERVAL).await;
-            let mut status = group.status();
-            if status.applied.saturating_sub(status.snapshot) >= timings.snapshot_entries {
-                match group.snapshot(SNAPSHOT_DEADLINE).await {
-                    Ok(index) => tracing::info!(group = %group.id(), index, "snapshot taken"),
-                    Err(error) => tracing::warn!(group = %group.id(), %error, "no snapshot was taken"),
-                }
-                status = group.status();
-            }
-            let upto = status.snapshot.saturating_sub(timings.keep_entries);
-            if upto >= status.purged + PURGED_AT_ONCE
-                && let Err(error) = group.purge(upto).await
-            {
-                tracing::warn!(group = %group.id(), %error, "the log was not purged");
-            }
-        }
-    };
-    stopping.run_until_cancelled(work).await;
 }
 
 /// Periodically updates the group's metrics and acknowledged indexes, and completes unfinished membership changes.

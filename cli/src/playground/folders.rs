@@ -64,7 +64,10 @@ pub(super) fn adopt(dir: &Dir, layout: &Layout, node: &NodeLayout, config: &mut 
     let playground_dir = Dir(PathBuf::from(".."));
     for section in &mut config.sections {
         match section.kind {
-            Kind::Node => apply_layout(section, &playground_dir, layout, node),
+            Kind::Node => {
+                apply_layout(section, &playground_dir, layout, node);
+                set_backups(section, layout.keeps_backups(dir, node.id).then(|| playground_dir.backups(node.id)));
+            }
             Kind::Authority => section.set("dir", text(playground_dir.pki())),
             Kind::Portal | Kind::Gateway | Kind::Refresh | Kind::Mail => {}
         }
@@ -85,6 +88,7 @@ pub(super) fn arguments(
     let mut section = config.section(Kind::Node).cloned().ok_or_else(missing)?;
     // `playground.json` may have been edited.
     apply_layout(&mut section, dir, layout, node);
+    set_backups(&mut section, layout.keeps_backups(dir, node.id).then(|| dir.backups(node.id)));
     let mut flags = Vec::from_iter(section.arguments(&config.dir).iter().map(|it| it.to_string_lossy().into_owned()));
     match contact {
         Some(address) => flags.push(format!("--join={address}")),
@@ -113,8 +117,11 @@ fn apply_layout(section: &mut Section, dir: &Dir, layout: &Layout, node: &NodeLa
     if node.site.port.is_some() {
         section.set("spool-dir", spools(dir, node.id));
     }
-    if layout.backups {
-        section.set("backup-dir", text(dir.backups(node.id)));
+}
+
+fn set_backups(section: &mut Section, backup_dir: Option<PathBuf>) {
+    if let Some(backup_dir) = backup_dir {
+        section.set("backup-dir", text(backup_dir));
         section.set("backup-log-seconds", 1_u64);
     } else {
         section.remove("backup-dir");

@@ -52,7 +52,7 @@ pub struct Layout {
     /// Runs without certificates, and so without authentication or authorisation.
     #[serde(default)]
     pub plain_text: bool,
-    /// Whether its nodes keep backups.
+    /// Whether its nodes keep backups, except each that has a file `backup-ID.off` in the directory.
     #[serde(default)]
     pub backups: bool,
     /// A multiplier for the usual rate limits, since one sample user represents many.
@@ -295,6 +295,11 @@ impl Layout {
         Ok(node)
     }
 
+    /// Whether a node is started with a backup directory.
+    pub(super) fn keeps_backups(&self, dir: &Dir, id: u64) -> bool {
+        self.backups && !dir.backups(id).with_extension("off").exists()
+    }
+
     /// A node by id.
     pub fn node(&self, id: u64) -> Option<&NodeLayout> {
         self.nodes.iter().find(|node| node.id == id)
@@ -403,6 +408,17 @@ mod tests {
         assert!(Layout::create(&dir, 3, 2, &entropy).is_err(), "a key is never replaced");
         std::fs::write(dir.layout(), "{").expect("writes");
         assert!(Layout::read(&dir).is_err());
+    }
+
+    #[test]
+    fn a_file_turns_off_the_backups_of_one_node() {
+        let temp = tempfile::tempdir().expect("directory");
+        let dir = Dir(temp.path().to_path_buf());
+        let mut layout = Layout::unsaved(3, 2, &SystemEntropy::open().expect("entropy")).expect("creates");
+        assert!(!layout.keeps_backups(&dir, 1));
+        layout.backups = true;
+        std::fs::write(dir.0.join("backup-2.off"), "").expect("writes");
+        assert_eq!([1, 2, 3].map(|id| layout.keeps_backups(&dir, id)), [true, false, true]);
     }
 
     #[test]

@@ -2,7 +2,8 @@
 //!
 //! The directory holds all of it, so that a start on the same directory finds the same cluster again: `playground.json`
 //! (ids and ports), `cluster.key`, `context.json`, `node-N/` with each node's data and log, and `install-N/` with the
-//! configuration that `init` or `join` gave it.
+//! configuration that `init` or `join` gave it. With `--backups`, `backup-N/` has the backups of each node for which
+//! there is no file `backup-N.off`.
 
 mod accounts;
 pub mod control;

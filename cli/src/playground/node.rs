@@ -61,7 +61,7 @@ pub fn arguments(dir: &Dir, layout: &Layout, node: &NodeLayout, join: Option<&st
             ("--tls-crl", text(dir.pki().join("revoked.pem"))),
         ]);
     }
-    if layout.backups {
+    if layout.keeps_backups(dir, node.id) {
         arguments.extend([("--backup-dir", text(dir.backups(node.id))), ("--backup-log-seconds", "1".to_string())]);
     }
     if !layout.witnesses.is_empty() {

@@ -185,7 +185,7 @@ impl Supervisor {
         let others = || layout.initial().filter(|other| other.id != node.id);
         let running = others().find(|other| self.running.contains_key(&other.id));
         let contact = running.or_else(|| others().find(|_| !self.is_installing)).map(|other| other.grpc.as_str());
-        if layout.backups {
+        if layout.keeps_backups(dir, node.id) {
             std::fs::create_dir_all(dir.backups(node.id))
                 .map_err(|error| CliError::path(&dir.backups(node.id), error))?;
         }

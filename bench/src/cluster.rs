@@ -39,6 +39,8 @@ pub enum Mode {
     Playground,
     /// As `Playground`, and each node keeps backups.
     BackedUp,
+    /// As `Playground`, and node 1 alone keeps backups.
+    BackedUpOnce,
     /// As `Playground`, and the playground's own process serves the portal.
     Portal,
     /// By certificate, at the usual rates.
@@ -48,7 +50,7 @@ pub enum Mode {
 impl Mode {
     fn options(self) -> LaunchOptions {
         LaunchOptions {
-            backups: self == Self::BackedUp,
+            backups: matches!(self, Self::BackedUp | Self::BackedUpOnce),
             portal: self == Self::Portal,
             rate_factor: (self == Self::UsualRates).then_some(1),
             flags: vec![format!("--ready-within={}", READY_MAX.as_secs())],
@@ -81,6 +83,11 @@ impl Cluster {
     ) -> Result<Self, BenchError> {
         // An existing cluster would have its own records, which would distort the figures.
         std::fs::create_dir(dir).map_err(|error| BenchError::path(dir, error))?;
+        if mode == Mode::BackedUpOnce {
+            for file in (2..=nodes).map(|id| dir.join(format!("backup-{id}.off"))) {
+                std::fs::write(&file, "").map_err(|error| BenchError::path(&file, error))?;
+            }
+        }
         let (nodes, records_groups) = (Some(nodes as u64), Some(records_groups));
         Self::launch(program, dir, &LaunchOptions { nodes, records_groups, ..mode.options() }).await
     }

@@ -1,8 +1,9 @@
 //! Fills the cluster in stages, and measures what each adds to a core node and to the port.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
-use client::v1;
+use client::{Client, v1};
 use generator::Population;
 use kit::memory;
 use serde::{Deserialize, Serialize};
@@ -24,9 +25,11 @@ use crate::settle::{rest_after_writes, until_indexed};
 pub const PART: u32 = 100_000;
 /// What a node's disk use leaves out.
 pub const LOGS: [&str; 2] = ["log", "raft-log"];
-/// The disk that a soak keeps free for a core node's backups, as a multiple of the node's own: one copy, and the files
-/// that change between backups.
-const BACKUP_ROOM: f64 = 1.5;
+/// The disk that a soak keeps free for the backups, as a multiple of one node's states: one copy, and a second one
+/// because the purge rewrites their files.
+const BACKUP_ROOM: f64 = 2.0;
+/// The load says how many documents will fit after each this many.
+const FORECAST_EVERY: u32 = 5 * PART;
 /// Loading documents stops when less disk or memory than this is free. The reserve must hold one more file of
 /// documents, compactions and the measurement itself.
 const HEADROOM: f64 = 2.5 * GB;
@@ -34,11 +37,13 @@ const ISSUERS: [&str; 8] = ["DEU", "FRA", "ITA", "ESP", "GBR", "BRA", "MEX", "IN
 /// The longest wait for the port to have the last document of a part.
 const ARRIVAL_MAX: Duration = Duration::from_secs(120);
 
-/// Disk and memory use in bytes, of an average core node and of the port node. Disk use excludes the Raft log, which
-/// does not grow with the data.
+/// Disk and memory use in bytes, of an average core node and of the port node. The Raft log is counted apart from the
+/// disk, because its size follows the latest writes and not the number of rows.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Footprint {
     pub core_disk: f64,
+    #[serde(default)]
+    pub core_log: f64,
     pub core_memory: f64,
     pub port_disk: f64,
     pub port_memory: f64,
@@ -56,8 +61,15 @@ impl Footprint {
         };
         let (core, port) = cluster.nodes().split_at(NODES);
         let ((core_disk, core_memory), (port_disk, port_memory)) = (mean(core)?, mean(port)?);
-        Ok(Self { core_disk, core_memory, port_disk, port_memory })
+        let logs = core.iter().map(|node| raft_log_bytes(&cluster.data_dir(node)));
+        let core_log = logs.sum::<Result<f64, _>>()? / NODES as f64;
+        Ok(Self { core_disk, core_log, core_memory, port_disk, port_memory })
     }
+}
+
+/// The files of the Raft log in a data directory, including purged entries that are not compacted yet.
+pub fn raft_log_bytes(data_dir: &Path) -> Result<f64, BenchError> {
+    file_bytes(&data_dir.join("raft-log"), &[])
 }
 
 /// The load of one kind of row.
@@ -100,6 +112,10 @@ pub async fn load(
 ) -> Result<Loaded, BenchError> {
     shard_with_a_port(cluster).await?;
     let cluster = &*cluster;
+    if args.national.soak.is_some() {
+        // If backups do not work, fail before the load.
+        cluster.run::<Value>(&["backup", "now", "--wait", "300"]).await?;
+    }
     for loaded in border::load_all(cluster, cluster.dir(), args.small_border(), args.crossings).await? {
         loaded.require_all()?;
     }
@@ -148,11 +164,16 @@ fn stolen(row: u32) -> Value {
 
 /// Loads stolen documents until all are in or room runs out, and returns how many were loaded.
 async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchError> {
-    let (total, file, mut loaded) = (args.national.documents, cluster.dir().join("documents.ndjson"), 0);
+    let (total, file, mut loaded) = (args.national.documents, cluster.dir().join("documents.ndjson"), 0_u32);
+    let lane = client_at(cluster, vec![cluster.nodes()[NODES].grpc.clone()], "officer", "primary")?;
+    let at_first = room(cluster, args)?;
     while loaded < total {
-        let mut free = Headroom::at(cluster.dir(), args.reserve_gb)?;
-        if args.national.soak.is_some() {
-            free.disk -= BACKUP_ROOM * NODES as f64 * Footprint::of(cluster)?.core_disk;
+        let free = room(cluster, args)?;
+        if loaded > 0 && loaded.is_multiple_of(FORECAST_EVERY) {
+            let fitting =
+                forecast(loaded, at_first.disk, free.disk).min(forecast(loaded, at_first.memory, free.memory));
+            let warning = if fitting < total { "WARNING: " } else { "" };
+            note(format!("{warning}at this rate, {} of {total} documents will fit", fitting.min(total)));
         }
         if loaded > 0 && free.disk.min(free.memory) < HEADROOM {
             let [disk, memory] = [free.disk, free.memory].map(|bytes| figure(bytes / GB));
@@ -164,14 +185,28 @@ async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchErro
         border::load(cluster, &file, "document import", source.as_str(), (loaded..end).map(stolen))
             .await?
             .require_all()?;
-        until_reported_at_the_port(cluster, number(end - 1)).await?;
+        until_reported_at_the_port(&lane, number(end - 1)).await?;
         loaded = end;
     }
     Ok(loaded)
 }
 
-async fn until_reported_at_the_port(cluster: &Cluster, document: String) -> Result<(), BenchError> {
-    let lane = client_at(cluster, vec![cluster.nodes()[NODES].grpc.clone()], "officer", "primary")?;
+/// What is free, less the room that a soak's backups will need.
+fn room(cluster: &Cluster, args: &Args) -> Result<Headroom, BenchError> {
+    let mut free = Headroom::at(cluster.dir(), args.reserve_gb)?;
+    if args.national.soak.is_some() {
+        let states = cluster.data_dir(&cluster.nodes()[0]).join("groups");
+        free.disk -= BACKUP_ROOM * file_bytes(&states, &["*/checkpoints"])?;
+    }
+    Ok(free)
+}
+
+/// How many documents fit in all, if those loaded have reduced the free bytes from `before` to `now`.
+fn forecast(loaded: u32, before: f64, now: f64) -> u32 {
+    if now < before { (f64::from(loaded) * (before - HEADROOM) / (before - now)) as u32 } else { u32::MAX }
+}
+
+async fn until_reported_at_the_port(lane: &Client, document: String) -> Result<(), BenchError> {
     let (query, until) = (v1::ScreenRequest { document, ..Default::default() }, Instant::now() + ARRIVAL_MAX);
     loop {
         let state = lane.screen(query.clone()).await.map(|answer| answer.document_state);
@@ -185,5 +220,16 @@ async fn until_reported_at_the_port(cluster: &Cluster, document: String) -> Resu
             )));
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_forecast_leaves_the_headroom_free() {
+        assert_eq!(forecast(1_000, HEADROOM + 8.0 * GB, HEADROOM + 6.0 * GB), 4_000);
+        assert_eq!([forecast(1_000, GB, 0.0), forecast(1_000, GB, 2.0 * GB)], [0, u32::MAX]);
     }
 }

@@ -171,10 +171,13 @@ pub async fn measure(
     let NationalFlags { national_ports: ports, national_groups: groups, lookouts, documents, travellers, .. } =
         args.national;
     let timetable = Timetable::of(&args.national)?;
+    if timetable.is_some() && args.keep.is_none() {
+        note("without --keep, a soak that fails has to load its cluster again");
+    }
     let roster = Roster { accounts: args.accounts, active: args.users.active.min(args.accounts), ports };
     let contents =
         format!("{roster:?}, {lookouts} lookouts, {documents} documents, border {} {}", args.border, args.crossings);
-    let (name, mode) = if timetable.is_some() { ("soak", Mode::BackedUp) } else { ("cluster", Mode::Playground) };
+    let (name, mode) = if timetable.is_some() { ("soak", Mode::BackedUpOnce) } else { ("cluster", Mode::Playground) };
     let recipe = Recipe { groups, mode, ..Recipe::new(name, contents) };
     let mut store = Store::new(args, program, dir.join("national"));
     let (cluster, loaded) = match store.resume::<Loaded>(&recipe).await? {
@@ -192,7 +195,7 @@ pub async fn measure(
     let (users, documents) = (roster.accounts, loaded.documents.count);
     let size = Size { ports, users, lookouts, documents, travellers_per_second: travellers };
     if let Some(timetable) = timetable {
-        let setup = Setup { cluster: &cluster, population, args, roster, size, timetable };
+        let setup = Setup { cluster: &cluster, dir, population, args, roster, size, timetable };
         return Ok(National::Soak { soak: Box::new(Box::pin(soak::measure(setup)).await?) });
     }
 

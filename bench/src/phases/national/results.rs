@@ -70,6 +70,7 @@ fn stored(loaded: &Loaded, footprint: &Footprint) -> Vec<Line> {
     let scaled = seconds + shortfall(loaded, |stage| stage.seconds / f64::from(stage.count));
     let mut lines = Vec::from(PARTS.map(line));
     lines.push(Line::new("loading, minutes", seconds / 60.0, is_national_size, Some(scaled / 60.0)));
+    lines.push(Line::new("core node, Raft log besides its disk, GB", footprint.core_log / GB, is_national_size, None));
     lines
 }
 

@@ -3,13 +3,15 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use futures_util::future::try_join_all;
 use generator::Population;
 use model::base::time::Clock;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
+use super::progress::Progress;
 use super::timetable::{Job, Timetable};
 use crate::args::Args;
 use crate::border::{crossing, load};
@@ -17,7 +19,6 @@ use crate::clients::WallClock;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::phases::national::loading::{PART, list_source};
-use crate::phases::national::noted;
 use crate::phases::{import, purge};
 
 /// A refresh replaces one in this many entries of its list. A source may lose a tenth of its entries in a day without
@@ -37,11 +38,17 @@ pub struct Jobs<'a> {
     cluster: &'a Cluster,
     args: &'a Args,
     population: Arc<Population>,
+    progress: &'a Progress,
 }
 
 impl<'a> Jobs<'a> {
     /// Loads the expired crossings that the purge will delete.
-    pub async fn prepare(cluster: &'a Cluster, population: &Population, args: &'a Args) -> Result<Self, BenchError> {
+    pub async fn prepare(
+        cluster: &'a Cluster,
+        population: &Population,
+        args: &'a Args,
+        progress: &'a Progress,
+    ) -> Result<Self, BenchError> {
         let expired = args.expired as usize;
         let calls: Vec<_> = args.small_border().calls().take(expired).map(|call| call.crossing).collect();
         let travellers = calls.iter().flat_map(|call| call.travellers.iter().map(move |one| (call, one)));
@@ -53,35 +60,59 @@ impl<'a> Jobs<'a> {
         // A load does not bring back purged records, so each run on a kept cluster needs a new source.
         let (file, source) = (cluster.dir().join("expired.ndjson"), format!("expired-{}", WallClock.now().0));
         load(cluster, &file, "crossing load", &source, rows).await?.require_all()?;
-        Ok(Self { cluster, args, population: Arc::new(population.clone()) })
+        Ok(Self { cluster, args, population: Arc::new(population.clone()), progress })
     }
 
-    /// Runs the jobs of a timetable that started at `begun`. Jobs of different kinds may overlap.
-    pub async fn run(&self, timetable: Timetable, begun: Instant) -> Vec<Finished> {
-        let all = [Job::Refresh, Job::Backup, Job::Purge].map(|job| self.repeat(job, timetable, begun));
-        futures_util::future::join_all(all).await.into_iter().flatten().collect()
+    /// Runs the jobs of a timetable that started at `begun`, and adds them to `finished` by kind. Jobs of different
+    /// kinds may overlap.
+    pub async fn run(
+        &self,
+        timetable: Timetable,
+        begun: Instant,
+        finished: &mut [Vec<Finished>; 3],
+    ) -> Result<(), BenchError> {
+        let kinds = [Job::Refresh, Job::Backup, Job::Purge].into_iter().zip(finished);
+        try_join_all(kinds.map(|(job, finished)| self.repeat(job, timetable, begun, finished))).await.map(drop)
     }
 
-    /// Starts a job whenever it is due, or when the previous one has ended, until the time is over. A failure is
-    /// recorded, and does not end the run.
-    async fn repeat(&self, job: Job, timetable: Timetable, begun: Instant) -> Vec<Finished> {
-        let mut finished = Vec::new();
+    /// Starts a job whenever it is due, or when the previous one has ended, until the time is over. Fails if the first
+    /// one does, since the run would then not measure what it says. Later failures are only recorded.
+    async fn repeat(
+        &self,
+        job: Job,
+        timetable: Timetable,
+        begun: Instant,
+        finished: &mut Vec<Finished>,
+    ) -> Result<(), BenchError> {
         for span in timetable.due(job) {
             sleep_until(begun + timetable.start_of(span)).await;
             let from = begun.elapsed();
             if from >= timetable.start_of(timetable.spans) {
                 break;
             }
-            let result = match job {
-                Job::Refresh => self.refresh().await,
-                Job::Backup => self.cluster.run::<IgnoredAny>(&["backup", "now"]).await.map(drop),
-                Job::Purge => self.purge().await,
-            };
+            let limit = timetable.job_limit();
+            let stuck = |_| Err(BenchError::read(job.name(), format!("not done after {} s", limit.as_secs())));
+            let result = timeout(limit, self.attempt(job)).await.unwrap_or_else(stuck);
             let (from_second, to_second) = (from.as_secs_f64(), begun.elapsed().as_secs_f64());
-            let failure = result.err().map(|error| error.to_string());
-            finished.push(noted("job", Finished { job, from_second, to_second, failure }));
+            let is_fatal = finished.is_empty() && result.is_err();
+            let failure = result.unwrap_or_else(|error| Some(error.to_string()));
+            let ended = Finished { job, from_second, to_second, failure };
+            self.progress.record("job", &ended);
+            finished.push(ended);
+            if is_fatal {
+                return Err(BenchError::Cluster(format!("the first {} failed", job.name())));
+            }
         }
-        finished
+        Ok(())
+    }
+
+    /// Returns what is wrong with the result of a job that did its work, if anything is.
+    async fn attempt(&self, job: Job) -> Result<Option<String>, BenchError> {
+        match job {
+            Job::Refresh => self.refresh().await.map(|()| None),
+            Job::Backup => self.cluster.run::<IgnoredAny>(&["backup", "now"]).await.map(|_| None),
+            Job::Purge => self.purge().await,
+        }
     }
 
     /// Imports the next edition of the last list.
@@ -105,12 +136,11 @@ impl<'a> Jobs<'a> {
         Ok(edition)
     }
 
-    /// The purge of the phase `purge`, without that phase's own inspections.
-    async fn purge(&self) -> Result<(), BenchError> {
-        match purge::purge(self.cluster, &mut std::iter::empty(), self.args).await?.errors {
-            0 => Ok(()),
-            count => Err(BenchError::read("purge", format!("its count differs from --expired by {count}"))),
-        }
+    /// The purge of the phase `purge`, without that phase's own inspections. On a kept cluster it also finds the expired
+    /// crossings of a run that ended before its purge.
+    async fn purge(&self) -> Result<Option<String>, BenchError> {
+        let difference = purge::purge(self.cluster, &mut std::iter::empty(), self.args).await?.errors;
+        Ok((difference > 0).then(|| format!("purge: its count differs from --expired by {difference}")))
     }
 }
 

@@ -8,10 +8,11 @@ use serde::Serialize;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
 
+use super::progress::Progress;
 use crate::cluster::{Cluster, NODES};
 use crate::error::BenchError;
 use crate::headroom::file_bytes;
-use crate::phases::national::loading::LOGS;
+use crate::phases::national::loading::{LOGS, raft_log_bytes};
 
 const READINGS_PER_SPAN: u32 = 10;
 
@@ -22,6 +23,7 @@ pub struct Reading {
     pub memory: [f64; NODES + 1],
     /// Without the Raft log and the backups.
     pub disk: [f64; NODES + 1],
+    pub raft_log: [f64; NODES + 1],
 }
 
 impl Reading {
@@ -34,12 +36,26 @@ impl Reading {
         self.disk[NODES]
     }
 
+    fn largest_log(&self) -> f64 {
+        self.raft_log.into_iter().fold(0.0, f64::max)
+    }
+
     fn lower(self, other: Self) -> Self {
         Self {
             memory: std::array::from_fn(|node| self.memory[node].min(other.memory[node])),
             disk: std::array::from_fn(|node| self.disk[node].min(other.disk[node])),
+            raft_log: std::array::from_fn(|node| self.raft_log[node].min(other.raft_log[node])),
         }
     }
+}
+
+/// The readings of one span.
+pub struct Extremes {
+    /// Each figure's lowest reading. That leaves out what is held only for a while: the buffers of an import, or both
+    /// the old and the new files of a compaction.
+    pub lowest: Reading,
+    /// The highest reading of any node's Raft log.
+    pub largest_log: f64,
 }
 
 /// The process id and the data directory of each node.
@@ -58,22 +74,24 @@ impl Gauge {
             for (node, (pid, dir)) in nodes.iter().enumerate() {
                 reading.memory[node] = memory(*pid)?.anonymous as f64;
                 reading.disk[node] = file_bytes(dir, &LOGS)?;
+                reading.raft_log[node] = raft_log_bytes(dir)?;
             }
             Ok(reading)
         };
         spawn_blocking(read).await.map_err(|error| BenchError::read("the nodes' memory and disk", error))?
     }
 
-    /// Each figure's lowest reading in a span that starts now. That leaves out what is held only for a while: the
-    /// buffers of an import, or both the old and the new files of a compaction.
-    pub async fn lowest(&self, span: Duration) -> Result<Reading, BenchError> {
-        let begun = Instant::now();
-        let mut lowest = self.read().await?;
-        for turn in 1..READINGS_PER_SPAN {
+    /// Takes and records the readings of a span that starts now.
+    pub async fn watch(&self, span: Duration, progress: &Progress) -> Result<Extremes, BenchError> {
+        let (begun, mut readings) = (Instant::now(), Vec::new());
+        for turn in 0..READINGS_PER_SPAN {
             sleep_until(begun + span * turn / READINGS_PER_SPAN).await;
-            lowest = lowest.lower(self.read().await?);
+            let reading = self.read().await?;
+            progress.record("reading", &reading);
+            readings.push(reading);
         }
-        Ok(lowest)
+        let largest_log = readings.iter().map(Reading::largest_log).fold(0.0, f64::max);
+        Ok(Extremes { lowest: readings.into_iter().reduce(Reading::lower).unwrap_or_default(), largest_log })
     }
 }
 
@@ -83,8 +101,10 @@ mod tests {
 
     #[test]
     fn each_node_keeps_its_own_lowest_figures() {
-        let one = Reading { memory: [1.0, 9.0, 1.0, 9.0], disk: [30.0, 90.0, 30.0, 5.0] };
-        let lowest = one.lower(Reading { memory: [2.0; 4], disk: [60.0; 4] });
+        let one =
+            Reading { memory: [1.0, 9.0, 1.0, 9.0], disk: [30.0, 90.0, 30.0, 5.0], raft_log: [3.0, 7.0, 5.0, 0.0] };
+        let lowest = one.lower(Reading { memory: [2.0; 4], disk: [60.0; 4], raft_log: [4.0; 4] });
+        assert_eq!((one.largest_log(), lowest.raft_log), (7.0, [3.0, 4.0, 4.0, 0.0]));
         assert_eq!((lowest.memory, lowest.core_disk(), lowest.port_disk()), ([1.0, 2.0, 1.0, 2.0], 40.0, 5.0));
     }
 }

@@ -10,6 +10,7 @@ use crate::phases::national::NationalFlags;
 
 /// With three spans in a third, its median ignores one unusual span.
 const SPANS_MIN: u64 = 9;
+const JOB_LIMIT_MIN: Duration = Duration::from_secs(600);
 
 /// Work beside the inspections.
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -54,6 +55,11 @@ impl Timetable {
         self.span * span as u32
     }
 
+    /// The time after which a job counts as stuck: half of the run. The commands themselves would wait for a day.
+    pub fn job_limit(self) -> Duration {
+        (self.start_of(self.spans) / 2).max(JOB_LIMIT_MIN)
+    }
+
     /// The spans at whose start a job is due. The two thirds that are compared get the same jobs, so the only purge is
     /// in the first third.
     pub fn due(self, job: Job) -> Vec<usize> {
@@ -84,6 +90,7 @@ mod tests {
         let hour = Timetable::of(&soak.national).expect("is long enough").expect("is asked for");
         assert_eq!((hour.spans, hour.start_of(12)), (12, Duration::from_secs(3_600)));
         assert_eq!(hour.due(Job::Refresh).len(), 12);
+        assert_eq!(hour.job_limit(), Duration::from_secs(1_800));
         assert_eq!((hour.due(Job::Backup), hour.due(Job::Purge)), (vec![0, 4, 8], vec![1]));
         assert_eq!((soak.names, usual.names), (Names::Realistic, Names::Generated));
         assert!(soak.border >= soak.national.travellers * 3_600, "no traveller crosses twice");

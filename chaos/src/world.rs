@@ -128,7 +128,8 @@ pub struct LogBytes {
 impl LogBytes {
     fn draw(seed: u64) -> Option<Self> {
         let mut rng = Rng::new(seed, LOG_BYTES_STREAM);
-        (seed >= LOG_BYTES_FIRST_SEED && rng.percent(LOG_BYTES_PERCENT)).then(|| Self {
+        let place = seed - Family::of(seed).seeds().start;
+        (place >= LOG_BYTES_FIRST_SEED && rng.percent(LOG_BYTES_PERCENT)).then(|| Self {
             snapshot: *rng.pick(&[1_000, 4_000, 16_000]).unwrap_or(&4_000),
             pause_ms: *rng.pick(&[0, 2_000, 5_000]).unwrap_or(&0),
             keep: *rng.pick(&[0, 500, 4_000]).unwrap_or(&0),
@@ -214,8 +215,8 @@ const EDITS_STREAM: u64 = 56_955;
 /// The percentage of unsharded worlds without authentication that have manifests. All such sharded worlds do.
 const MANIFESTS_PERCENT: u64 = 25;
 const MANIFESTS_STREAM: u64 = 79;
-/// The percentage of worlds whose logs are cut after a few kilobytes. Lower seeds have none, so that the worlds of
-/// `bug-seeds.txt` do not change.
+/// The percentage of worlds whose logs are cut after a few kilobytes. The first seeds of each family have none, so that
+/// the worlds of `bug-seeds.txt` and `scripts/test` do not change.
 const LOG_BYTES_PERCENT: u64 = 50;
 const LOG_BYTES_FIRST_SEED: u64 = 100_000;
 const LOG_BYTES_STREAM: u64 = 16_384;
@@ -581,9 +582,10 @@ mod tests {
     #[test]
     fn some_worlds_of_each_family_cut_their_logs_by_bytes_but_none_of_the_low_seeds() {
         let count = |first: u64| (first..first + 40).filter(|seed| World::of(*seed).log_bytes.is_some()).count();
-        assert_eq!(count(LOG_BYTES_FIRST_SEED - 40), 0);
-        let others = [Family::Swarm, Family::Beyond, Family::Raft].map(|family| family.seeds().start);
-        for first in others.into_iter().chain([LOG_BYTES_FIRST_SEED]) {
+        for family in [Family::Standard, Family::Swarm, Family::Beyond, Family::Raft] {
+            let start = family.seeds().start;
+            let first = start + LOG_BYTES_FIRST_SEED;
+            assert_eq!([count(start + 1), count(first - 40)], [0, 0], "{family:?}");
             assert!((1..40).contains(&count(first)), "from seed {first}");
         }
     }

@@ -65,6 +65,12 @@ pub(super) struct Searched<'a> {
     tick: Option<Tick>,
 }
 
+/// Whether the routing has changed since it was `used`. One that cannot be read counts as changed, so that the tick is
+/// held before the next attempt returns that error.
+fn is_outdated<T>(used: &Arc<T>, current: Option<Arc<T>>) -> bool {
+    current.is_none_or(|current| !Arc::ptr_eq(used, &current))
+}
+
 impl Inspector {
     pub async fn inspect(
         &self,
@@ -109,7 +115,7 @@ impl Inspector {
         let read = Box::pin(self.rounds.read(admitted, reach, party, true));
         let (answered, (mut round, mut tick)) = join(Box::pin(search), read).await;
         // Slots moved during the read, so ask their new group. Otherwise a referral or an overstay could be missed.
-        if answered.is_ok() && round.has_gap() && !Arc::ptr_eq(&round.reach.routing, &self.shards.routing()?) {
+        if answered.is_ok() && round.has_gap() && is_outdated(&round.reach.routing, self.shards.routing().ok()) {
             if let Some(tick) = tick {
                 tick.hold(admitted).await;
             }
@@ -208,5 +214,17 @@ impl Inspector {
         self.groups
             .get(GroupId::Directory)
             .is_ok_and(|directory| directory.machine().level().has(Feature::HistoryRechecks))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_routing_that_cannot_be_read_counts_as_outdated() {
+        let used = Arc::new(1);
+        let current = [Some(used.clone()), Some(Arc::new(1)), None];
+        assert_eq!(current.map(|it| is_outdated(&used, it)), [false, true, true]);
     }
 }

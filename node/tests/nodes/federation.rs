@@ -239,6 +239,21 @@ fn f55_numbers_of_enhanced_documents_never_reach_a_partner() {
 }
 
 #[test]
+fn f55_a_query_that_is_prepared_within_a_lanes_tick_lacks_only_enhanced_numbers() {
+    let hub = Hub::start(&[("analyst", General, &[RecordCreate, DocumentFeed], Dataset::ALL)]);
+    hub.agree("FBI", "isa", json!({}));
+    let ncic = Relay::declared(&hub, "ncic").leased();
+    // Another agency does not see enhanced documents, so its inspections have a tick.
+    let lane = hub.agree("ATS", "isa", json!({"functions": [PrimaryQuery, NcicQuery]}));
+    crate::feeds::issue_as(&hub, "analyst", "enhanced-licence", "K2220002");
+    let travellers = ["K2220002", "P1234567"].map(|number| json!({"name": "Mia Solano", "document": number}));
+    let answer = lane.call("Primary/Inspect", json!({"lane": "1", "travellers": travellers}));
+    assert_ne!(answer["verdict"]["advice"].as_str().unwrap(), "go", "the partner has not answered: {answer}");
+    let sent = ncic.answer(json!({}))["subjects"].to_string();
+    assert!(!sent.contains("2220002") && sent.contains("P1234567"), "{sent}");
+}
+
+#[test]
 fn f17_the_personnel_systems_answer_goes_into_the_history() {
     const RECORD: &str = "Federation/RecordVerification";
     let hub = hub();

@@ -35,6 +35,11 @@ impl Tick {
         self.work.hold_until(self.end()).await;
     }
 
+    /// Leaves out a wait that depends on no record, so that it neither uses up the tick nor moves the work to its edge.
+    pub fn leave_out(&mut self, wait: Duration) {
+        self.begun += wait;
+    }
+
     fn end(self) -> Instant {
         tick_after(self.begun, Instant::now(), self.length)
     }
@@ -83,6 +88,14 @@ mod tests {
         let held = tick.end() - tick.begun;
         assert!(held >= 2 * POINTER_TICK, "{held:?}");
         assert!(held.as_nanos().is_multiple_of(POINTER_TICK.as_nanos()), "{held:?}");
+    }
+
+    #[test]
+    fn a_wait_that_is_left_out_moves_the_end_by_its_length() {
+        let (begun, wait) = (Instant::now(), Duration::from_millis(3_600_003));
+        let mut tick = Tick { begun, length: POINTER_TICK, work: Work::Threads };
+        tick.leave_out(wait);
+        assert_eq!(tick.end(), begun + wait + POINTER_TICK);
     }
 
     #[test]

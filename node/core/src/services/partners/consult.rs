@@ -48,6 +48,9 @@ pub struct Consultation {
     pub bulk: Option<String>,
     /// How long after an attempt a partner that failed is asked again. None: never.
     pub retry_ms: Option<u64>,
+    /// The subjects of `request` and `chip_zones`, if a lane has worked them out within its tick, or why it could not.
+    #[doc(hidden)]
+    pub prepared: Option<Result<Query, ApiError>>,
 }
 
 impl Consultation {
@@ -61,6 +64,7 @@ impl Consultation {
             chip_zones: Vec::new(),
             bulk: None,
             retry_ms: None,
+            prepared: None,
         }
     }
 
@@ -68,7 +72,7 @@ impl Consultation {
     pub fn in_bulk(subject: String, request: message::AskPartnersRequest) -> Self {
         let mut id = RecordId::of_object("partner-query", &subject);
         id.0[0] = u8::MAX;
-        Self { id, request, chip_zones: Vec::new(), bulk: Some(subject), retry_ms: None }
+        Self { id, request, chip_zones: Vec::new(), bulk: Some(subject), retry_ms: None, prepared: None }
     }
 }
 
@@ -171,12 +175,16 @@ impl Consultations {
         // Catch up with the directory, so that nothing is sent to a partner that has just been disabled.
         self.groups.get(model::base::ids::GroupId::Directory)?.linearize(requester.left()?).await?;
         let partners = self.partners_due(requester, wanted, earlier.as_ref()).await?;
-        let mut query = match &earlier {
-            Some(earlier) => earlier.query.clone(),
-            None => Box::pin(self.partner_subjects(requester, &wanted.request)).await?,
+        let mut query = match (&earlier, &wanted.prepared) {
+            (Some(earlier), _) => earlier.query.clone(),
+            (None, Some(prepared)) => prepared.clone()?,
+            (None, None) => {
+                let mut query = Box::pin(self.partner_subjects(requester, &wanted.request)).await?;
+                Box::pin(self.add_chip_subjects(requester, &mut query, &wanted.chip_zones)).await?;
+                query
+            }
         };
         if earlier.is_none() {
-            Box::pin(self.add_chip_subjects(requester, &mut query, &wanted.chip_zones)).await?;
             (query.user, query.expires_ms) = (query_owner(requester), requester.at.after(KEPT_MS).0);
         }
         let mut requester = requester.renewed(requester.left()?);

@@ -15,6 +15,7 @@ use crate::services::gap_texts::NOT_FOR_SYSTEMS;
 use crate::services::partners::consult::{Consultation, Consultations, flags_of, unchecked};
 use crate::services::partners::directory::query_owner;
 use crate::services::partners::status::PartnerStatus;
+use crate::services::partners::subjects::Prepared;
 use crate::services::verdict::{Flags, PartyFindings};
 
 const NOT_FOR_ENTITIES: &str = "partners: are not asked about a whole entity; screen each identity";
@@ -77,6 +78,7 @@ impl Consultations {
         request: &message::AskPartnersRequest,
         chip_zones: &[String],
         kind: EventKind,
+        prepared: Option<Prepared>,
     ) -> Flags {
         let names = self.partner_names();
         if names.is_empty() || !concerns_partners(request) {
@@ -97,6 +99,7 @@ impl Consultations {
             _ if admitted.follows_partners() => return unchecked(&names, &PartnerStatus::Pending),
             _ => Consultation {
                 chip_zones: chip_zones.to_vec(),
+                prepared,
                 ..Consultation::of_encounter(admitted.request, "", request.clone())
             },
         };

@@ -10,19 +10,39 @@ use model::records::crossing::is_enhanced;
 use model::records::lookout::bounded;
 use proto::v1 as message;
 use search::presented::{Input, Presented, Probe};
+use tokio::time::{Instant, timeout};
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
+use crate::services::crossings::padding::Tick;
 use crate::services::partners::consult::Consultations;
+use crate::services::partners::follow::concerns_partners;
 use crate::services::partners::stored::{Query, SubjectDigest};
 
 /// The most subjects in one query. A traveller's details can be read in several ways, and each reading is a subject.
 const SUBJECTS_MAX: usize = 4 * TRAVELLERS_MAX;
 
+/// A query whose subjects were worked out before it was due, or the reason why that failed.
+pub(crate) type Prepared = Result<Query, ApiError>;
+
 fn input_of(traveller: &message::Traveller) -> Input<'_> {
     let message::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country, .. } =
         traveller;
     Input { mrz, name, birth_date, nationality, document, document_kind, document_country, ..Input::default() }
+}
+
+/// Each traveller with their position from 1, and the vehicle at 0.
+fn inputs_of(request: &message::AskPartnersRequest) -> Result<Vec<(u32, Input<'_>)>, ApiError> {
+    let message::AskPartnersRequest { travellers, plate, registration, .. } = request;
+    bounded("travellers", travellers.len(), TRAVELLERS_MAX)?;
+    let mut inputs: Vec<(u32, Input<'_>)> = (1..).zip(travellers.iter().map(input_of)).collect();
+    if !plate.trim().is_empty() || !registration.trim().is_empty() {
+        inputs.push((0, Input { plate, registration, ..Input::default() }));
+    }
+    if inputs.is_empty() {
+        return Err(Invalid::new("travellers", "is empty: give a traveller, plate or registration".into()).into());
+    }
+    Ok(inputs)
 }
 
 fn subject_of(Probe { query, issued, .. }: &Probe) -> message::PartnerSubject {
@@ -70,6 +90,15 @@ fn without_numbers(subject: message::PartnerSubject) -> message::PartnerSubject 
     message::PartnerSubject { name: words.join(" "), birth_date, nationality, ..Default::default() }
 }
 
+/// Whether any lookup finds something. The rest still run after a find, or the time saved would reveal it.
+async fn any_finds(lookups: Vec<impl Future<Output = Result<bool, ApiError>>>) -> Result<bool, ApiError> {
+    let mut is_found = false;
+    for lookup in lookups {
+        is_found |= lookup.await?;
+    }
+    Ok(is_found)
+}
+
 impl Consultations {
     /// A query with the subjects of a request. What may not be sent is listed in its `unchecked`.
     pub async fn partner_subjects(
@@ -77,17 +106,50 @@ impl Consultations {
         admitted: &Admitted,
         request: &message::AskPartnersRequest,
     ) -> Result<Query, ApiError> {
-        let message::AskPartnersRequest { travellers, plate, registration, .. } = request;
-        bounded("travellers", travellers.len(), TRAVELLERS_MAX)?;
-        let mut inputs: Vec<(u32, Input<'_>)> = (1..).zip(travellers.iter().map(input_of)).collect();
-        if !plate.trim().is_empty() || !registration.trim().is_empty() {
-            inputs.push((0, Input { plate, registration, ..Input::default() }));
-        }
-        if inputs.is_empty() {
-            return Err(Invalid::new("travellers", "is empty: give a traveller, plate or registration".into()).into());
-        }
+        let inputs = inputs_of(request)?;
         // Only a current copy of every slot shows which numbers are those of enhanced documents.
         self.store.catch_up(None, admitted.left()?).await?;
+        self.query_of(admitted, request, inputs).await
+    }
+
+    /// Works out a lane's query while its tick is running, because that looks up numbers among hidden documents. None
+    /// if this call will not ask partners.
+    pub(crate) async fn prepare_in_tick(
+        &self,
+        admitted: &Admitted,
+        request: &message::AskPartnersRequest,
+        chip_zones: &[String],
+        tick: &mut Tick,
+    ) -> Option<Prepared> {
+        if admitted.follows_partners()
+            || !concerns_partners(request)
+            || self.partner_names().is_empty()
+            || self.partner_caller(admitted).is_err()
+        {
+            return None;
+        }
+        admitted.end_load_sample();
+        // The other half is for the hold and the audit event.
+        let time = admitted.left().unwrap_or_default() / 2;
+        let prepare = async {
+            let (inputs, begun) = (inputs_of(request)?, Instant::now());
+            // The round's documents cannot replace this, because they may lack one that has just been issued.
+            self.store.catch_up(None, time).await?;
+            tick.leave_out(begun.elapsed());
+            let mut query = self.query_of(admitted, request, inputs).await?;
+            self.add_chip_subjects(admitted, &mut query, chip_zones).await?;
+            Ok::<_, ApiError>(query)
+        };
+        Some(timeout(time, Box::pin(prepare)).await.unwrap_or(Err(ApiError::Deadline)))
+    }
+
+    /// Call it only after catching up with every slot.
+    async fn query_of(
+        &self,
+        admitted: &Admitted,
+        request: &message::AskPartnersRequest,
+        inputs: Vec<(u32, Input<'_>)>,
+    ) -> Result<Query, ApiError> {
         let mut query = Query { digests: self.subject_digests(admitted, request), ..Query::default() };
         for (traveller, input) in inputs {
             self.add_subjects(admitted, &mut query, traveller, input).await?;
@@ -184,14 +246,42 @@ impl Consultations {
         {
             return Ok(true);
         }
+        let mut lookups = Vec::new();
         for number in numbers {
-            if self.documents.is_primary_only(number).await? {
-                // `is_primary_only` also returns true while this node lacks a slot. Fail in that case, instead of
-                // leaving out an ordinary passport.
-                self.shards.routing()?.whole()?;
-                return Ok(true);
-            }
+            lookups.push(self.is_issued_as_enhanced(number));
         }
-        Ok(false)
+        any_finds(lookups).await
+    }
+
+    async fn is_issued_as_enhanced(&self, number: &str) -> Result<bool, ApiError> {
+        let is_found = self.documents.is_primary_only(number).await?;
+        if is_found {
+            // `is_primary_only` also returns true while this node lacks a slot. Fail in that case, instead of leaving
+            // out an ordinary passport.
+            self.shards.routing()?.whole()?;
+        }
+        Ok(is_found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    async fn counted(count: &Cell<usize>, is_found: bool) -> Result<bool, ApiError> {
+        count.set(count.get() + 1);
+        Ok(is_found)
+    }
+
+    #[tokio::test]
+    async fn every_number_is_looked_up_whichever_is_enhanced() {
+        for finds in [[false; 3], [true, false, false], [false, false, true]] {
+            let count = Cell::new(0);
+            let lookups = Vec::from_iter(finds.map(|is_found| counted(&count, is_found)));
+            let is_found = any_finds(lookups).await.expect("no lookup fails");
+            assert_eq!((is_found, count.get()), (finds.contains(&true), 3), "{finds:?}");
+        }
     }
 }

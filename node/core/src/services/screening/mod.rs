@@ -182,7 +182,7 @@ impl ScreeningService {
         let requested = notices::requested(admitted, &hits, at_the_lane);
         standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         let mut flags = match &for_partners {
-            Some(request) => Box::pin(self.consultations.partner_flags(admitted, request, &[], kind)).await,
+            Some(request) => Box::pin(self.consultations.partner_flags(admitted, request, &[], kind, None)).await,
             None => self.consultations.partners_not_asked(admitted),
         };
         flags.raised.extend(flag.map(|flag| (1, flag)));

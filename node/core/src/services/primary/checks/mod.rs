@@ -71,7 +71,7 @@ pub struct Checks {
 }
 
 impl Checks {
-    /// Runs every check. All but the partners' run within the round's `tick`, if the caller has one.
+    /// Runs every check. If the caller has a `tick`, only the exchange with partners comes after it.
     ///
     /// It also returns the header for a lane's audit event, whose duration leaves out the wait for partners. Without a
     /// tick, it also leaves out the wait for undelivered decisions.
@@ -89,14 +89,18 @@ impl Checks {
         run_each(before, inspection, &mut report).await;
         let mut header = inspection.admitted.event(EventKind::Inspect);
         run_each(after, inspection, &mut report).await;
-        if let Some(tick) = tick {
+        let mut prepared = None;
+        if let Some(mut tick) = tick {
+            prepared = Box::pin(partners.prepare(inspection, &mut tick)).await;
             tick.hold(inspection.admitted).await;
             // The audited duration must not show hidden work either.
             header = inspection.admitted.event(EventKind::Inspect);
         }
         // Partners may use most of the time that is left, so a hold after them could miss the deadline.
-        let last: &[&dyn Check] = &[partners];
-        run_each(last, inspection, &mut report).await;
+        let findings = Box::pin(partners.run(inspection, prepared)).await;
+        for (position, finding) in findings {
+            report.add(position, finding);
+        }
         (report, header)
     }
 }

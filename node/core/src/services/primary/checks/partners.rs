@@ -6,9 +6,11 @@ use model::audit::event::EventKind;
 use model::screening::primary::VEHICLE;
 use proto::v1 as message;
 
+use crate::services::crossings::padding::Tick;
 use crate::services::partners::consult::{Consultations, flag_of_hit, unchecked};
-use crate::services::primary::checks::report::{Finding, Gap, Report};
-use crate::services::primary::checks::{Check, Inspection, Stage};
+use crate::services::partners::subjects::Prepared;
+use crate::services::primary::checks::report::{Finding, Gap};
+use crate::services::primary::checks::{Inspection, Stage};
 use crate::services::primary::lane::Party;
 use crate::services::verdict::Flags;
 
@@ -17,14 +19,24 @@ pub struct PartnerCheck {
     pub(crate) consultations: Arc<Consultations>,
 }
 
-#[tonic::async_trait]
-impl Check for PartnerCheck {
-    async fn run(&self, inspection: &Inspection<'_>, _earlier: &Report) -> Vec<(u16, Finding)> {
+impl PartnerCheck {
+    /// The part that reads hidden documents, which must be done before the tick is held. Only a lane sends a query.
+    pub(super) async fn prepare(&self, inspection: &Inspection<'_>, tick: &mut Tick) -> Option<Prepared> {
+        let Stage::Lane { request, .. } = inspection.stage else { return None };
+        let (query, zones) = (partner_query(request), chip_zones(inspection.party));
+        self.consultations.prepare_in_tick(inspection.admitted, &query, &zones, tick).await
+    }
+
+    /// Returns findings as the other checks do, and likewise never fails.
+    pub(super) async fn run(&self, inspection: &Inspection<'_>, prepared: Option<Prepared>) -> Vec<(u16, Finding)> {
         let (mut flags, mut findings) = (Flags::default(), Vec::new());
         match inspection.stage {
             Stage::Lane { request, .. } => {
                 let (query, zones) = (partner_query(request), chip_zones(inspection.party));
-                flags = self.consultations.partner_flags(inspection.admitted, &query, &zones, EventKind::Inspect).await;
+                flags = self
+                    .consultations
+                    .partner_flags(inspection.admitted, &query, &zones, EventKind::Inspect, prepared)
+                    .await;
             }
             Stage::Decision { request, caller } => {
                 let (encounter, travellers) = (inspection.occasion.encounter, &request.travellers);

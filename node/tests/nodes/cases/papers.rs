@@ -1,9 +1,16 @@
 //! Visas and stays that are found by their holder.
 
+use model::base::ids::RecordId;
+use model::cluster::level::Level;
+use model::storage::Slotted;
+use model::storage::tables::RECORDS;
+use raft::storage::Op;
+
 use super::admission::national;
+use super::offline::island;
 use super::stays::has_reason;
 use super::*;
-use crate::cluster::eventually;
+use crate::cluster::{DEADLINE, eventually};
 
 /// A US visa of an Indian who has the date of birth of [`national`].
 fn us_visa(number: &str, name: &str, issued: &str, status: &str) -> Value {
@@ -20,6 +27,11 @@ impl User<'_> {
     pub(super) fn latest_reasons(&self, mut query: Value) -> Value {
         query["freshness"] = json!("linearizable");
         self.call("Screening/Screen", query)["verdict"]["reasons"].take()
+    }
+
+    /// The verdict of a query by name and the date of birth of [`national`], without a document.
+    fn verdict_by_name(&self, name: &str) -> Value {
+        self.call("Screening/Screen", json!({"name": name, "birth_date": "1981-06-14"}))["verdict"].take()
     }
 
     pub(super) fn at_the_lane(&self, traveller: &Value) -> Value {
@@ -69,6 +81,55 @@ fn a_revoked_visa_refers_its_holder_everywhere_and_one_person_cannot_end_that() 
     ann.enter_visa("R8840111", "Arjun Mehta", "2021-02-03", "valid");
     ann.feed_papers("my-file", &[us_visa("R8840222", "Arjun Mehta", "2022-02-03", "valid")]);
     assert_eq!(ann.latest_reasons(arjun), json!(["visa-revoked"]));
+}
+
+/// Changes a bit of a document's ciphertext on every node, so that it cannot be decrypted.
+fn damage(cluster: &Cluster, id: RecordId) {
+    let group = cluster.node(1).groups().routing().unwrap().holder(id.slot()).unwrap().id();
+    for node in cluster.running() {
+        cluster.run(node, async |_| cluster.group(node, group).linearize(DEADLINE).await.unwrap());
+    }
+    let key = RECORDS.key(&(Dataset::Tecs, Slotted(id)));
+    let replica = cluster.group(1, group);
+    let ciphertext = replica.read(|state| state.record(Dataset::Tecs, id)).unwrap().unwrap().sealed.ciphertext;
+    let mut row = replica.machine().store().get(&key).unwrap().unwrap();
+    let at = row.windows(ciphertext.len()).position(|bytes| bytes == ciphertext).unwrap();
+    row[at] ^= 1;
+    for node in cluster.running() {
+        cluster.group(node, group).machine().store().write(vec![Op::Put(key.clone(), row.clone())]).unwrap();
+    }
+}
+
+#[test]
+fn a_query_without_a_document_is_not_cleared_if_a_revoked_visa_cannot_be_decrypted() {
+    let cluster = Cluster::at_level(Level::NEWEST);
+    let ann = User::of(&cluster, "ann", "CBP");
+    let id = ann.enter_visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked");
+    eventually(|| (ann.verdict_by_name("Arjun Mehta")["advice"] == "refer").then_some(()));
+
+    damage(&cluster, id.as_str().unwrap().parse().unwrap());
+    let verdict = ann.verdict_by_name("Arjun Mehta");
+    assert_eq!(verdict["advice"], "ask-again", "{verdict}");
+    // The self-test may find the damage too, but it reports another gap.
+    let gaps = verdict["unchecked"].as_array().unwrap();
+    assert!(gaps.iter().any(|gap| gap.as_str().unwrap().starts_with("document: ")), "{verdict}");
+}
+
+#[test]
+fn a_query_without_a_document_has_no_gap_at_a_mirror_or_before_papers_are_found_by_holder() {
+    for cluster in [Cluster::at_level(Level::NEWEST).behind_a_port(), Cluster::at_level(Level::NATIONAL)] {
+        let ann = User::of(&cluster, "ann", "CBP");
+        ann.enter_visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked");
+        ann.enter_visa("R5510777", "Anjali Mehta", "2015-06-01", "valid");
+        eventually(|| (ann.verdict_by_name("Anjali Mehta")["advice"] == "go").then_some(()));
+    }
+}
+
+#[test]
+fn a_query_without_a_document_has_no_gap_at_an_offline_port() {
+    let (cluster, session) = island(true);
+    let verdict = User(&cluster, session.for_purpose("primary")).verdict_by_name("Anjali Mehta");
+    assert_eq!(verdict["advice"], "go", "{verdict}");
 }
 
 #[test]

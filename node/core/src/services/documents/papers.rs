@@ -228,9 +228,11 @@ impl DocumentLookup {
         Ok(is_own.then_some(FoundPaper { paper, record: held.id.and(Some(record)), is_of_another, origin }))
     }
 
-    /// Whether this node's copies show a revocation or denial that no paper here supersedes. Another node may still
-    /// have a later visa that does.
+    /// Whether this node's copies show a revocation or denial that no paper here supersedes, or cannot rule one out
+    /// because a record or a group cannot be read. Another node may still have a later visa that supersedes it.
     pub(crate) fn may_be_barred(&self, visibility: &Visibility, presented: &Presented, now: UnixMillis) -> bool {
-        self.find_papers(visibility, &holders_of(presented), &IssuerRecords::new()).barring(now).is_some()
+        let papers = self.find_papers(visibility, &holders_of(presented), &IssuerRecords::new());
+        // Not `has_gap`, which a healthy mirror has too.
+        papers.lacks_reports || papers.barring(now).is_some()
     }
 }

@@ -124,16 +124,16 @@ impl StayReader {
     ) -> Result<Allowance, ApiError> {
         let today = self.case_reader.port_zones()?.day(&entry.crossing.port, entry.at);
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
-        let mut gathered = Gathered::new(self, admitted, &reach, Person::of(entry.crossing));
+        let mut gathered = Gathered::new(self, admitted, &reach, Person::of(entry.crossing))?;
         gathered.start_tick();
         gathered.forget_restricted_document().await;
         gathered.read_i94s().await;
         gathered.read_crossings(limit.window_start(today), None).await;
-        gathered.confirm_overdue().await?;
+        gathered.confirm_overdue().await;
         // Later crossings are left out only for an admission of an earlier day. For today's, all count, because another
         // node's clock may be ahead.
         let until = if Day::of(entry.at) < Day::of(admitted.at) { entry.at } else { UnixMillis(u64::MAX) };
-        let (travels, _) = gathered.finish(until, Current::Crossing(entry.id)).await?;
+        let (travels, _) = gathered.finish(until, Current::Crossing(entry.id)).await;
         Ok(travels.allowance(terms, limit, today, Direction::Inbound))
     }
 }

@@ -277,7 +277,7 @@ impl StayReader {
         let is_complete = gathered.is_complete();
         let has_failed = gathered.has_failed() || matches!(issuer, Issuer::OutOfReach);
         let until = admitted.recheck.map_or(UnixMillis(u64::MAX), |_| admitted.at);
-        let (travels, mut records) = gathered.finish(until, Current::Encounter(occasion.encounter)).await?;
+        let (travels, mut records) = gathered.finish(until, Current::Encounter(occasion.encounter)).await;
 
         let (mut checked, is_visitor) = (TravellerStay::default(), !self.is_citizen(presented));
         if is_visitor {
@@ -326,7 +326,7 @@ impl StayReader {
         CountingRules { terms, of_visa, today }: CountingRules<'_>,
         issuer: Issuer<'_>,
     ) -> Result<Gathered<'a>, ApiError> {
-        let mut gathered = Gathered::new(self, admitted, traveller.reach, person_of(traveller.presented));
+        let mut gathered = Gathered::new(self, admitted, traveller.reach, person_of(traveller.presented))?;
         if traveller.rows.has_gap {
             gathered.mark_incomplete();
         }
@@ -348,7 +348,7 @@ impl StayReader {
         if let Some(since) = starts.iter().min().copied() {
             gathered.read_crossings(since, counted.map(|visa| visa.number.as_str())).await;
         }
-        gathered.confirm_overdue().await?;
+        gathered.confirm_overdue().await;
         Ok(gathered)
     }
 }

@@ -1,6 +1,9 @@
 //! Reads those I-94s and crossings of one traveller that the inspection's first batch of reads (its "first round") did
 //! not return.
 
+use std::sync::Arc;
+
+use model::access::reference::PortZones;
 use model::base::ids::{RecordId, RequestId, Token};
 use model::base::time::UnixMillis;
 use model::records::admission::passes;
@@ -32,11 +35,13 @@ fn i94_of(seen: &SeenCase) -> Option<&I94> {
 }
 
 /// One traveller's records as they are gathered. A step that fails keeps what was known, and marks it incomplete.
+/// Only `new` returns an error, so that no failure can skip the hold in `finish`.
 pub(super) struct Gathered<'a> {
     reader: &'a StayReader,
     admitted: &'a Admitted,
     reach: &'a Reach,
     traveller: Person,
+    zones: Arc<PortZones>,
     /// Each I-94, decrypted, with its stored record.
     i94s: Vec<(SeenCase, StoredRecord)>,
     passages: Vec<Passage>,
@@ -48,10 +53,28 @@ pub(super) struct Gathered<'a> {
 }
 
 impl<'a> Gathered<'a> {
-    pub fn new(reader: &'a StayReader, admitted: &'a Admitted, reach: &'a Reach, traveller: Person) -> Self {
+    pub fn new(
+        reader: &'a StayReader,
+        admitted: &'a Admitted,
+        reach: &'a Reach,
+        traveller: Person,
+    ) -> Result<Self, ApiError> {
+        let zones = reader.case_reader.port_zones()?;
         let (i94s, passages, is_complete) = (Vec::new(), Vec::new(), !admitted.on_island);
         let (begun, padding) = (None, Padding::default());
-        Self { reader, admitted, reach, traveller, i94s, passages, is_complete, has_failed: false, begun, padding }
+        Ok(Self {
+            reader,
+            admitted,
+            reach,
+            traveller,
+            zones,
+            i94s,
+            passages,
+            is_complete,
+            has_failed: false,
+            begun,
+            padding,
+        })
     }
 
     fn asker(&self) -> Asker<'_> {
@@ -157,18 +180,14 @@ impl<'a> Gathered<'a> {
 
     /// For each open I-94 whose term has ended, looks for a departure in the same way as reading that I-94 directly
     /// would. The departure can come from a crossing that is hidden, or older than those that were read.
-    pub async fn confirm_overdue(&mut self) -> Result<(), ApiError> {
+    pub async fn confirm_overdue(&mut self) {
         let Self { reader, admitted, reach, .. } = *self;
-        if self.i94s.is_empty() {
-            return Ok(());
-        }
-        let zones = reader.case_reader.port_zones()?;
         let arrivals = Vec::from_iter(self.i94s.iter().filter_map(|(seen, _)| i94_of(seen)).map(|it| it.arrived));
         let mut overdue = Vec::new();
         for (index, (seen, _)) in self.i94s.iter().enumerate() {
             // A traveller who arrived again within the term must have left in time.
             if let Some(I94 { arrived, until: Some(AdmitUntil::Day(last)), departure: None, .. }) = i94_of(seen)
-                && *last < zones.day(&seen.case.port, admitted.at)
+                && *last < self.zones.day(&seen.case.port, admitted.at)
                 && !arrivals.iter().any(|later| arrived < later && later <= last)
             {
                 overdue.push(index);
@@ -183,20 +202,19 @@ impl<'a> Gathered<'a> {
                 self.i94s[index].0 = matched;
             }
         }
-        Ok(())
     }
 
     /// The travels until a time, and the records of their I-94s. It leaves out the crossings and I-94s of the admission
     /// that is being decided.
-    pub async fn finish(self, until: UnixMillis, current: Current) -> Result<(Travels, Vec<StoredRecord>), ApiError> {
-        let Self { reader, admitted, reach, traveller, i94s, mut passages, is_complete, begun, padding, .. } = self;
+    pub async fn finish(self, until: UnixMillis, current: Current) -> (Travels, Vec<StoredRecord>) {
+        let Self { reader, admitted, reach, traveller, zones, i94s, mut passages, is_complete, begun, padding, .. } =
+            self;
         // As in the first round, the time taken must not show hidden records.
         if let Some(begun) = begun
             && let Some(sight) = sight_of(admitted, reader.crossings.sees_enhanced_documents(admitted))
         {
             padding.tick_from(begun, Some(&sight), &reach.routing, reader.work).hold(admitted).await;
         }
-        let zones = reader.case_reader.port_zones()?;
         passages.retain(|it| it.at <= until && !current.has(Some(it.id), Some(it.crossing.encounter)));
         passages.iter_mut().for_each(|it| it.day = zones.day(&it.crossing.port, it.at));
         let crossings = Vec::from_iter(passages.iter().map(|it| (it.at, it.crossing.clone())));
@@ -218,7 +236,7 @@ impl<'a> Gathered<'a> {
                 records.push(record);
             }
         }
-        Ok((Travels::new(traveller, passages, stays, is_complete), records))
+        (Travels::new(traveller, passages, stays, is_complete), records)
     }
 }
 

@@ -18,8 +18,9 @@ const WINDOW_MIN: Duration = Duration::from_millis(1);
 /// Added for each further name unit and each document, so that a caller cannot fill the window up to its edge with them.
 const WINDOW_STEP: Duration = Duration::from_micros(250);
 /// The window also lasts this many times as long as it took to prepare the query. That reads no record, and a slow
-/// machine, cold caches or load slow it down as they do the work on hidden records.
-const PREPARATIONS: u32 = 20;
+/// machine, cold caches or load slow it down as they do the work on hidden records, which takes two to
+/// three times as long.
+const PREPARATIONS: u32 = 4;
 /// The most that the preparation adds.
 const PREPARATIONS_MAX: Duration = Duration::from_millis(8);
 /// A reading of a name counts as one unit for each this many bytes, because each word is looked up among hidden words.
@@ -136,7 +137,7 @@ mod tests {
         let length_for = |queries: &[ScreeningQuery], documents| Window::length_for(queries, documents, Duration::ZERO);
 
         let prepared_in = |micros| Window::length_for(&repeated(1), 0, Duration::from_micros(micros));
-        assert_eq!([50, 200, 60_000].map(prepared_in), [2, 5, 9].map(|ms| Some(Duration::from_millis(ms))));
+        assert_eq!([250, 1_000, 60_000].map(prepared_in), [2, 5, 9].map(|ms| Some(Duration::from_millis(ms))));
         assert_eq!(length_for(&repeated(1), 0), Some(WINDOW_MIN));
         assert_eq!(length_for(&repeated(1), 2), Some(WINDOW_MIN + WINDOW_STEP * 2));
         assert_eq!(length_for(&repeated(3), 1), Some(WINDOW_MIN + WINDOW_STEP * 3));

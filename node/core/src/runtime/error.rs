@@ -224,6 +224,11 @@ impl ApiError {
         )
     }
 
+    /// Whether this node's store could not return a row, as opposed to a group being out of reach.
+    pub(crate) fn is_storage_failure(&self) -> bool {
+        matches!(self, Self::Group(GroupError::Storage(_)))
+    }
+
     /// The retry delay, if the only problem is load.
     pub fn again(&self) -> Option<Duration> {
         match self {

@@ -412,6 +412,11 @@ impl DocumentLookup {
         gap.map_or(Ok(found), Err)
     }
 
+    /// Whether a record that [`Self::visa_among`] opens cannot be decrypted.
+    pub(super) fn has_unreadable(&self, admitted: &Admitted, known: &Documents) -> bool {
+        known.records.iter().any(|it| self.document_held(&admitted.visibility, &|_| false, it.clone()).is_err())
+    }
+
     /// A document, if the caller may be told of it.
     fn document_held(
         &self,

@@ -54,6 +54,9 @@ pub struct Papers {
     pub has_gap: bool,
     /// Whether even a revoked paper may be missing from `found`.
     pub lacks_reports: bool,
+    /// Whether that is because of a damaged or undecryptable record, and not only a group that is out of reach. A
+    /// document's kind and status are encrypted, so any document with the holder's tokens counts.
+    pub(crate) has_unreadable: bool,
     /// Whether the installation has any reported paper; set only with `has_gap`. A mirror holds only reported papers,
     /// so it has no other sign that papers are recorded at all.
     pub has_reports: bool,
@@ -193,16 +196,18 @@ impl DocumentLookup {
         for holder in holders {
             let Some(list) = self.empty_list(holder, fetched).or_else(|| self.holder_list(holder)) else { continue };
             let known = self.listed(&list, fetched);
+            papers.has_unreadable |= known.as_ref().is_err_and(ApiError::is_storage_failure);
             let known = known.unwrap_or_else(|error| Documents { silent: Some(error), ..Documents::default() });
             papers.lacks_reports |= known.silent.is_some();
             papers.has_gap |= known.unchecked.is_some();
             for record in known.records.into_iter().filter(|it| seen.insert(it.header.id)) {
                 match self.own_paper(visibility, holders, record) {
                     Ok(paper) => papers.found.extend(paper),
-                    Err(_) => papers.lacks_reports = true,
+                    Err(_) => papers.has_unreadable = true,
                 }
             }
         }
+        papers.lacks_reports |= papers.has_unreadable;
         papers.has_gap |= papers.lacks_reports;
         papers
     }

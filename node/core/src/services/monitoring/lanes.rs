@@ -15,7 +15,7 @@ use proto::v1 as message;
 use raft::metrics::Registry;
 
 use crate::runtime::error::ApiError;
-use crate::services::gap_texts::{NOT_FOR_SYSTEMS, PARTIAL, UNKNOWN_STATUS};
+use crate::services::gap_texts::{NOT_FOR_SYSTEMS, PARTIAL, UNKNOWN_STATUS, UNREADABLE_RECORD};
 
 const PORTS_MAX: usize = 1_024;
 const PARTNERS_MAX: usize = 64;
@@ -86,7 +86,7 @@ impl Missing {
             Some(_) => Self::Partners,
             None if line == NOT_FOR_SYSTEMS => Self::Permission,
             None if line == PARTIAL => Self::Lookouts,
-            None if line.ends_with(UNKNOWN_STATUS) => Self::Documents,
+            None if line.ends_with(UNKNOWN_STATUS) || line.ends_with(UNREADABLE_RECORD) => Self::Documents,
             None if line.split(": ").nth(1) == Some("history") => Self::History,
             None => Self::Input,
         })
@@ -260,6 +260,7 @@ mod tests {
             (PARTIAL, Missing::Lookouts),
             (NOT_FOR_SYSTEMS, Missing::Permission),
             ("traveller 2: how the document stands is not known", Missing::Documents),
+            ("traveller 1: records: one that may concern this traveller could not be read", Missing::Documents),
             ("vehicle: history: earlier crossings could not be read", Missing::History),
             ("traveller 1: birth_date: expected YYYY, YYYY-MM or YYYY-MM-DD", Missing::Input),
         ] {

@@ -15,7 +15,7 @@ use search::presented::{Presented, UNREADABLE_ZONE};
 
 use crate::services::crossings::VisibleCrossing;
 use crate::services::documents::Papers;
-use crate::services::gap_texts::{PARTIAL, UNKNOWN_STATUS};
+use crate::services::gap_texts::{PARTIAL, UNKNOWN_STATUS, UNREADABLE_RECORD};
 use crate::services::manifests::lane::ShownMeeting;
 use crate::services::primary::checks::manifests::manifest_instruction;
 use crate::services::primary::checks::report::{Gap, Report};
@@ -44,6 +44,8 @@ pub struct LookedUp {
     pub entry: Option<Box<Traveller>>,
     /// The visa or travel authorisation that the answer's line about entry rules refers to.
     pub entry_paper: Option<RecordId>,
+    /// See [`Gap::Unreadable`].
+    pub has_unreadable: bool,
 }
 
 impl LookedUp {
@@ -83,6 +85,7 @@ pub(super) const HISTORY_CHECK: &str = "history_check";
 pub(super) const WITH_ENHANCED: &str = "with-enhanced";
 const HISTORY: &str = "history";
 const NO_HISTORY: &str = "earlier crossings could not be read";
+const RECORDS: &str = "records";
 
 /// An inspection's answer as its digest covers it, and what else follows from its lookups.
 pub struct Answer {
@@ -110,7 +113,15 @@ fn label(position: u16) -> String {
 
 /// Whether an event says that the history of a traveller, or of the vehicle, could not be read.
 pub(super) fn lacked_history(payload: &EventPayload, position: u16) -> bool {
-    let line = format!("{}: {HISTORY}: {NO_HISTORY}", label(position));
+    has_unchecked(payload, &format!("{}: {HISTORY}: {NO_HISTORY}", label(position)))
+}
+
+/// Whether an event says that a traveller had a [`Gap::Unreadable`].
+pub(super) fn had_unreadable(payload: &EventPayload, position: u16) -> bool {
+    has_unchecked(payload, &format!("{}: {RECORDS}: {UNREADABLE_RECORD}", label(position)))
+}
+
+fn has_unchecked(payload: &EventPayload, line: &str) -> bool {
     payload.terms.iter().any(|term| term.field == UNCHECKED && term.value == line)
 }
 
@@ -187,7 +198,7 @@ impl Notes {
         &mut self,
         position: u16,
         presented: &Presented,
-        LookedUp { hits, standing, crossings, manifest, evidence, .. }: LookedUp,
+        LookedUp { hits, standing, crossings, manifest, evidence, has_unreadable, .. }: LookedUp,
         more: More,
         is_partial: bool,
     ) -> (message::TravellerAnswer, Findings) {
@@ -207,6 +218,9 @@ impl Notes {
         }
         if crossings.is_none() {
             checklist.fail(HISTORY, NO_HISTORY);
+        }
+        if has_unreadable {
+            checklist.fail(RECORDS, UNREADABLE_RECORD);
         }
         if !is_partial {
             checklist.searched();

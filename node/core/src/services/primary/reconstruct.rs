@@ -18,7 +18,7 @@ use crate::services::audit_events::answer::{AuditedAnswer, Comparison, RECORD_UN
 use crate::services::audit_events::visibility::AuditRedactor;
 use crate::services::crossings::CrossingReader;
 use crate::services::manifests::ManifestReader;
-use crate::services::primary::answer::{LookedUp, answer_of, lacked_history};
+use crate::services::primary::answer::{LookedUp, answer_of, had_unreadable, lacked_history};
 use crate::services::primary::checks::report::{Gap, Report};
 use crate::services::primary::evidence::Evidence;
 use crate::services::primary::lane::Party;
@@ -135,6 +135,7 @@ impl InspectionRebuilder {
                 return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
             };
             of_member.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
+            of_member.has_unreadable = had_unreadable(payload, party.whom(query));
             looked_up.push(of_member);
         }
         let (members, mut entries) = (looked_up.len(), Vec::<RecordId>::new());

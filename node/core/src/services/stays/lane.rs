@@ -68,6 +68,8 @@ pub struct TravellerStay {
     pub flags: BTreeSet<Flag>,
     /// Whether a read beyond the first round failed, or the visa's record was out of reach.
     pub has_failed: bool,
+    /// Whether a record that could refer the traveller is damaged or cannot be decrypted.
+    pub has_unreadable: bool,
     /// The records that the two messages refer to.
     pub records: Vec<StoredRecord>,
     /// For the entry rules.
@@ -155,6 +157,13 @@ impl<'a> LaneTraveller<'a> {
     }
 }
 
+/// Why the issuer's record of a visa is not known.
+enum Unread {
+    OutOfReach,
+    /// It is damaged, or cannot be decrypted.
+    Unreadable,
+}
+
 /// The rules that a traveller's stays are counted by.
 #[derive(Clone, Copy)]
 struct CountingRules<'a> {
@@ -225,6 +234,7 @@ impl StayReader {
                 stay: incomplete(),
                 flags,
                 has_failed: true,
+                has_unreadable: error.is_storage_failure() && traveller.visa().is_some(),
                 history: History::unread(),
                 ..TravellerStay::default()
             }
@@ -237,7 +247,7 @@ impl StayReader {
         admitted: &Admitted,
         traveller: LaneTraveller<'_>,
         shown: &ShownDocument,
-    ) -> Result<Option<(Held, Option<StoredRecord>)>, ApiError> {
+    ) -> Result<Option<(Held, Option<StoredRecord>)>, Unread> {
         if traveller.is_by_passport(shown)
             && let Some(FoundPaper { paper, record, .. }) = traveller.papers.of_zone(shown)
         {
@@ -245,9 +255,12 @@ impl StayReader {
             return Ok(Some((held, record.clone())));
         }
         let earlier = Earlier { fresh: traveller.reach.fresh.as_ref(), read: &[] };
-        let known =
-            self.documents.known_documents_after(&shown.number, Some(admitted), traveller.documents, earlier)?;
-        let Some(held) = self.documents.visa_among(admitted, shown, &known)? else { return Ok(None) };
+        let unread = |is_unreadable: bool| if is_unreadable { Unread::Unreadable } else { Unread::OutOfReach };
+        let known = self.documents.known_documents_after(&shown.number, Some(admitted), traveller.documents, earlier);
+        let known = known.map_err(|error| unread(error.is_storage_failure()))?;
+        let held = self.documents.visa_among(admitted, shown, &known);
+        let held = held.map_err(|_| unread(self.documents.has_unreadable(admitted, &known)))?;
+        let Some(held) = held else { return Ok(None) };
         let record = known.records.into_iter().find(|it| Some(it.header.id) == held.id);
         Ok(Some((held, record)))
     }
@@ -276,6 +289,7 @@ impl StayReader {
         let gathered = self.gather(admitted, traveller, counting, issuer).await?;
         let is_complete = gathered.is_complete();
         let has_failed = gathered.has_failed() || matches!(issuer, Issuer::OutOfReach);
+        let has_unreadable_travels = gathered.has_unreadable();
         let until = admitted.recheck.map_or(UnixMillis(u64::MAX), |_| admitted.at);
         let (travels, mut records) = gathered.finish(until, Current::Encounter(occasion.encounter)).await;
 
@@ -298,6 +312,10 @@ impl StayReader {
             checked.visa = Some(visa_message(shown, issuer, record.map(|it| it.header.id), &visa));
             checked.is_visa_hidden = matches!(issuer, Issuer::Hidden(_));
             checked.history.visa = Some(KnownPaper::shown(shown, issuer, record, &visa));
+            // Stays refer nobody, except by using up a visa's entries.
+            let lacks_entries = issuer.visible().is_some() && visa.flags.contains(&Flag::StayUnchecked);
+            checked.has_unreadable =
+                matches!(lookup, Some(Err(Unread::Unreadable))) || (lacks_entries && has_unreadable_travels);
             checked.flags.extend(visa.flags);
         }
         if let Some(shown) = shown.filter(|_| admitted.recheck.is_none()) {

@@ -47,6 +47,7 @@ pub(super) struct Gathered<'a> {
     passages: Vec<Passage>,
     is_complete: bool,
     has_failed: bool,
+    has_unreadable: bool,
     /// When the first read began that might have touched hidden records. `finish` pads the time taken since then.
     begun: Option<Instant>,
     padding: Padding,
@@ -72,6 +73,7 @@ impl<'a> Gathered<'a> {
             passages,
             is_complete,
             has_failed: false,
+            has_unreadable: false,
             begun,
             padding,
         })
@@ -88,6 +90,11 @@ impl<'a> Gathered<'a> {
     /// Whether a read failed, so that a later one may find more.
     pub fn has_failed(&self) -> bool {
         self.has_failed
+    }
+
+    /// Whether an I-94 or a crossing that the caller may see could not be decrypted.
+    pub fn has_unreadable(&self) -> bool {
+        self.has_unreadable
     }
 
     /// Starts the tick that `finish` holds, unless it is already running.
@@ -123,7 +130,10 @@ impl<'a> Gathered<'a> {
         for record in records.iter().filter(|it| it.header.state == RecordState::Active) {
             let seen = match self.reader.case_reader.see_case(self.admitted, &rights, Some(record.clone())) {
                 Err(ApiError::NoRecord | ApiError::Hidden(_)) => None,
-                seen => self.note_result(seen),
+                seen => {
+                    self.has_unreadable |= seen.is_err();
+                    self.note_result(seen)
+                }
             };
             let Some(seen) = seen.filter(|it| it.case.state != CaseState::Void && i94_of(it).is_some()) else {
                 continue;
@@ -170,7 +180,10 @@ impl<'a> Gathered<'a> {
         self.start_tick();
         // Start a day early, because a port's local date can be a day ahead of UTC.
         let from = Day(since.0.saturating_sub(1)).start();
-        let read = reach.of_all(Box::pin(reader.crossings_of(self.asker(), &self.traveller, visa, from))).await;
+        let mut has_unreadable = false;
+        let read = Box::pin(reader.crossings_of(self.asker(), &self.traveller, visa, from, &mut has_unreadable));
+        let read = reach.of_all(read).await;
+        self.has_unreadable |= has_unreadable;
         if let Some((crossings, is_all)) = self.note_result(read) {
             self.is_complete &= is_all;
             self.passages.clear();
@@ -279,13 +292,15 @@ impl StayReader {
     }
 
     /// The visible crossings of a person and a visa from a time on, and whether that is all of them. They include the
-    /// person's last entry or departure before that time, because a stay may span it.
+    /// person's last entry or departure before that time, because a stay may span it. Sets `has_unreadable` if it fails
+    /// because one cannot be decrypted.
     async fn crossings_of(
         &self,
         asker: Asker<'_>,
         person: &Person,
         visa: Option<&str>,
         from: UnixMillis,
+        has_unreadable: &mut bool,
     ) -> Result<(Vec<VisibleCrossing>, bool), ApiError> {
         let mut ways = person.ways();
         ways.extend(person.family_way());
@@ -295,7 +310,9 @@ impl StayReader {
         while let Some(page) = pages.next_page().await? {
             for record in page {
                 // Their documents are only compared with the traveller's, and never shown.
-                let Some(seen) = self.crossings.open_crossing(admitted, Some(record), true).await? else { continue };
+                let opened = self.crossings.open_crossing(admitted, Some(record), true).await;
+                *has_unreadable |= opened.is_err();
+                let Some(seen) = opened? else { continue };
                 if found.len() == RECORDS_MAX {
                     return Ok((found, false));
                 }

@@ -36,6 +36,10 @@ impl Check for ManifestCheck {
                 let Announced { found, meetings, records, has_gap } =
                     self.manifests.match_manifest(admitted, &input.presented, entries.as_ref(), *mode, conveyance);
                 lacks_entries |= has_gap;
+                // The entry may hold a denied boarding, which refers only at the operator's lanes.
+                if has_gap && self.manifests.as_lane_officer(admitted).is_some() {
+                    findings.push((position, Finding::Unchecked(Gap::Unreadable)));
+                }
                 findings.extend(found.iter().flat_map(manifest_flags).map(|flag| (position, Finding::Flag(flag))));
                 let is_other_journey =
                     found.as_ref().is_some_and(|entry| entry.state == MatchState::OtherJourney.code());

@@ -70,6 +70,9 @@ pub enum Gap {
     Lookouts,
     /// Reading the document failed, so there is no [`Finding::Document`].
     Document,
+    /// A record that could refer this traveller is damaged or cannot be decrypted. The traveller is not clear. Not for
+    /// a source that is out of reach.
+    Unreadable,
     /// The document is not reported, but its issuer's record was out of reach. **Allows GO**, and is checked later.
     IssuerRecord,
     /// Some crossings or stays were not read. **Allows GO**, and causes a recheck.
@@ -103,6 +106,7 @@ impl Report {
                 match &gap {
                     Gap::Flagged(flag) => self.flags.raised.extend([(position, *flag)]),
                     Gap::Partner(line) => self.flags.partner_gaps.push(line.clone()),
+                    Gap::Unreadable => self.member(position).has_unreadable = true,
                     Gap::Lookouts | Gap::Document | Gap::IssuerRecord | Gap::History | Gap::Missing(_) => {}
                 }
                 self.gaps.push(gap);

@@ -35,10 +35,12 @@ impl Check for StayCheck {
             } else if papers.lacks_reports {
                 checked.flags.extend((!is_unclear).then_some(Flag::StayUnchecked));
                 checked.has_failed = true;
+                checked.has_unreadable |= papers.has_unreadable;
             }
         }
         for ((position, checked), papers) in (1_u16..).zip(all).zip(papers) {
-            let TravellerStay { visa, is_visa_hidden, stay, mut flags, has_failed, records, history } = checked;
+            let TravellerStay { visa, is_visa_hidden, stay, mut flags, has_failed, has_unreadable, records, history } =
+                checked;
             findings.push((position, Finding::Travels { papers, history: Box::new(history) }));
             // A late finding must not reveal a visa that the lane was not allowed to read.
             if is_visa_hidden && matches!(inspection.stage, Stage::Recheck) {
@@ -47,6 +49,7 @@ impl Check for StayCheck {
             findings.push((position, Finding::Stay { visa, is_visa_hidden, stay }));
             findings.extend(flags.into_iter().map(|flag| (position, Finding::of_flag(flag, Flag::StayUnchecked))));
             findings.extend(has_failed.then_some((position, Finding::Unchecked(Gap::History))));
+            findings.extend(has_unreadable.then_some((position, Finding::Unchecked(Gap::Unreadable))));
             findings.extend(records.into_iter().map(|record| (position, Finding::Shown(Box::new(record)))));
         }
         findings

@@ -236,6 +236,25 @@ fn a_lane_does_not_clear_a_traveller_whose_denied_boarding_is_unreadable() {
 }
 
 #[test]
+fn an_unreadable_manifest_entry_does_not_keep_the_rest_of_its_flight_cleared_to_board() {
+    let cluster = Cluster::at_level(Level::NEWEST);
+    let ann = User::of(&cluster, "ann", "CBP");
+    let travellers = [("Rao", "Mina", "Z7654321"), ("Mehta", "Arjun", "Z1234567")].map(|(surname, given, number)| {
+        json!({"surname": surname, "given_names": given, "birth_date": "1981-06-14", "nationality": "IND",
+            "documents": [{"kind": "passport", "number": number, "country": "IND"}]})
+    });
+    let journey = json!({"carrier": "ZZ", "number": "ZZ1", "origin": "MEX", "departure": days_ago(0)});
+    let submitted = ann.call("Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": travellers}}));
+    let [mina, arjun] = [0, 1].map(|at| &submitted["receipts"][0]["results"][at]["passenger"]);
+    ann.await_boarding(mina, "board");
+    ann.await_boarding(arjun, "board");
+
+    damage(&cluster, Dataset::Apis, mina);
+    ann.enter_visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked");
+    ann.await_boarding(arjun, "do-not-board");
+}
+
+#[test]
 fn a_visa_that_is_out_of_reach_at_an_offline_port_does_not_count_as_unreadable() {
     let (cluster, session) = island(true);
     let answer = User(&cluster, session.for_purpose("primary")).examined(&national("Anjali Mehta", "IND"), VISA);

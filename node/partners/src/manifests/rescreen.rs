@@ -14,7 +14,7 @@ use node_core::gate::Admitted;
 use node_core::records::changes::ChangeLog;
 use node_core::runtime::error::{ApiError, Result};
 use node_core::screening::changed::ChangedRecords;
-use node_core::services::manifests::Opened;
+use node_core::services::manifests::{FlightEntries, Opened};
 use proto::metadata;
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
@@ -130,11 +130,17 @@ impl ManifestScreening {
         let admitted = self.watch_step(node)?;
         let (now, watched_until, sender) = (admitted.at, flight.watched_until, &header.owner);
         if !matches!(visit, Visit::Review) || flight.counts.get(Count::WithFindings) > 0 {
-            let mut entries = self.manifests.flight_entries(&admitted, id).await?;
+            let FlightEntries { readable: mut entries, unreadable } =
+                self.manifests.try_flight_entries(&admitted, id).await?;
+            for (entry, error) in unreadable.iter().filter(|(entry, _)| !progress.incomplete.contains(*entry)) {
+                tracing::warn!(%error, flight = %id, %entry, "cannot read a manifest entry; screening the others");
+            }
             if matches!(visit, Visit::Retry) {
                 entries.retain(|entry| progress.incomplete.contains(&entry.header.id));
                 progress.incomplete = entries.iter().map(|entry| entry.header.id).collect();
             }
+            // They count as lag, and are screened as soon as they can be read.
+            progress.incomplete.extend(unreadable.into_keys());
             let (service, kind, screened) = (self.clone(), visit.clone(), progress.version);
             let due = self.work.run(move || service.entries_due(&admitted, &flight, screened, &entries, &kind)).await;
             let due = due.unwrap_or_else(|| Err(ApiError::Internal("a comparison panicked".into())))?;

@@ -2,7 +2,7 @@
 
 pub mod lane;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use access::{Act, Object};
@@ -64,6 +64,14 @@ pub fn is_carrier(admitted: &Admitted) -> bool {
 }
 
 pub const APIS: Dataset = Dataset::Apis;
+
+/// The entries of one flight.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct FlightEntries {
+    pub readable: Vec<Opened<Passenger>>,
+    pub unreadable: BTreeMap<RecordId, ApiError>,
+}
 
 /// Reads manifests with the visibility of the caller.
 #[derive(Clone)]
@@ -154,10 +162,22 @@ impl ManifestReader {
 
     /// All entries of a flight, without any access check. They share its slot, so no other group is needed.
     pub async fn flight_entries(&self, admitted: &Admitted, flight: RecordId) -> Result<Vec<Opened<Passenger>>> {
-        let (mut walk, mut entries) = (self.walk_listing(admitted, Listing::Entries(flight)), Vec::new());
+        let FlightEntries { readable, unreadable } = self.try_flight_entries(admitted, flight).await?;
+        unreadable.into_values().next().map_or(Ok(readable), Err)
+    }
+
+    /// Like [`Self::flight_entries`], but continues after an entry that cannot be decrypted.
+    #[doc(hidden)]
+    pub async fn try_flight_entries(&self, admitted: &Admitted, flight: RecordId) -> Result<FlightEntries> {
+        let (mut walk, mut entries) = (self.walk_listing(admitted, Listing::Entries(flight)), FlightEntries::default());
         walk.slots = Some([flight.slot()].into_iter().collect());
         while let Some(row) = walk.next_row().await? {
-            entries.extend(self.open_apis_record::<Passenger>(walk.record(row).await?)?);
+            let Some(record) = walk.record(row).await? else { continue };
+            let id = record.header.id;
+            match self.open_apis_record::<Passenger>(Some(record)) {
+                Ok(entry) => entries.readable.extend(entry),
+                Err(error) => entries.unreadable.extend([(id, error)]),
+            }
         }
         Ok(entries)
     }

@@ -21,6 +21,9 @@ const PROBE_DEADLINE: Duration = Duration::from_secs(2);
 /// How often the core nodes without a measurement are probed, and how often all are.
 const PROBE_UNKNOWN_EVERY: Duration = Duration::from_secs(10);
 const PROBE_ALL_EVERY: Duration = Duration::from_secs(600);
+/// After a measurement has changed, all nodes are probed this many more times, at doubling intervals. A node is first
+/// measured just after a start or an outage, when it may answer slowly and so seem far.
+const RECHECKS: u32 = 6;
 /// Ports spread over the core nodes whose round trip is within this of the shortest.
 const EQUALLY_NEAR: Duration = Duration::from_millis(5);
 
@@ -31,6 +34,7 @@ pub(super) struct Survey {
     round_trips: BTreeMap<NodeId, Duration>,
     probed_unknown: Option<Instant>,
     probed_all: Option<Instant>,
+    rechecks_left: u32,
 }
 
 impl Survey {
@@ -40,12 +44,19 @@ impl Survey {
         if !has_passed(self.probed_unknown, PROBE_UNKNOWN_EVERY) {
             return Vec::new();
         }
-        let wants_all = has_passed(self.probed_all, PROBE_ALL_EVERY);
+        let wants_all = has_passed(self.probed_all, PROBE_ALL_EVERY / (1 << self.rechecks_left));
         self.probed_unknown = Some(now);
         if wants_all {
             self.probed_all = Some(now);
+            self.rechecks_left = self.rechecks_left.saturating_sub(1);
         }
         peers.iter().filter(|(node, _)| wants_all || !self.round_trips.contains_key(node)).cloned().collect()
+    }
+
+    fn record(&mut self, node: NodeId, round_trip: Duration) {
+        if self.round_trips.insert(node, round_trip).is_none_or(|before| before.abs_diff(round_trip) > EQUALLY_NEAR) {
+            self.rechecks_left = RECHECKS;
+        }
     }
 
     /// The nearest of the peers. Empty if they are nearer than `from`.
@@ -77,10 +88,11 @@ impl Group {
         let has_answered = self.hedged(vec![peer.clone()], call.clone(), &|_| Ok(())).await.is_ok()
             && self.hedged(vec![peer.clone()], call, &|_| Ok(())).await.is_ok();
         let round_trip = self.router().round_trip(&peer);
-        match has_answered && !round_trip.is_zero() {
-            true => self.core_survey().round_trips.insert(peer.0, round_trip),
-            false => self.core_survey().round_trips.remove(&peer.0),
-        };
+        if has_answered && !round_trip.is_zero() {
+            self.core_survey().record(peer.0, round_trip);
+        } else {
+            self.core_survey().round_trips.remove(&peer.0);
+        }
     }
 }
 
@@ -156,5 +168,22 @@ mod tests {
         let (mut survey, start) = (measured([20; 3]), Instant::now());
         let probed = [0, 9, 10, 11, 600].map(|after| survey.due(&peers(), start + Duration::from_secs(after)).len());
         assert_eq!(probed, [4, 0, 1, 0, 4]);
+    }
+
+    #[test]
+    fn a_node_that_was_slow_when_first_measured_is_soon_measured_again() {
+        let (mut survey, start) = (Survey::default(), Instant::now());
+        let mut probed_at = Vec::new();
+        for second in (0..1_400).step_by(10) {
+            for (node, _) in survey.due(&peers(), start + Duration::from_secs(second)) {
+                let is_first = node == NodeId(1);
+                let millis = if is_first && second == 0 { 900 } else { 20 * node.0 };
+                survey.record(node, Duration::from_millis(millis));
+                probed_at.extend(is_first.then_some(second));
+            }
+            let nearest = survey.nearest(peers(), Duration::from_millis(5))[0].peer.0;
+            assert_eq!(nearest, NodeId(if second == 0 { 2 } else { 1 }), "after {second} s");
+        }
+        assert_eq!(probed_at, [0, 10, 20, 40, 80, 160, 310, 610, 1_210]);
     }
 }

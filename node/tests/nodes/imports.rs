@@ -6,6 +6,7 @@ use model::base::ids::RecordId;
 use proto::v1;
 use proto::v1::import_request::Step;
 use proto::v1::imports_client::ImportsClient;
+use proto::v1::inquiries_client::InquiriesClient;
 use proto::v1::lookouts_client::LookoutsClient;
 use proto::v1::notices_client::NoticesClient;
 use proto::v1::preview_request::Step as PreviewStep;
@@ -315,6 +316,58 @@ fn lookouts_that_look_back_together_each_get_their_own_notices() {
             BTreeSet::from_iter(list.into_inner().notices.into_iter().map(|it| (it.record, it.kind))) == expected
         })
         .await;
+    });
+}
+
+/// Each lookout has two names, and two dates of birth or none, so that its keys are searched jointly even if it is alone.
+#[test]
+fn a_joint_search_rules_out_no_lookout_that_a_requested_look_back_has_a_row_for() {
+    const CROSSED: &str = "Ottilie Vandermolen";
+    Cluster::start().run(1, async |channel| {
+        let (mut lane, jones) = (PrimaryClient::new(channel.clone()), ("jones", "CBP", "primary"));
+        // The events of these lookouts precede the query that has the same name.
+        for _ in 0..3 {
+            let draft = v1::CreateLookoutRequest { draft: true, ..create(NAME) };
+            LookoutsClient::new(channel.clone()).create(officer_request(draft)).await.unwrap();
+        }
+        let travellers = vec![v1::Traveller { name: NAME.into(), ..Default::default() }];
+        let inspection = v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() };
+        lane.inspect(request_as(jones, inspection)).await.unwrap();
+        // This traveller has a crossing, but no query.
+        let traveller =
+            Some(v1::Traveller { name: CROSSED.into(), birth_date: "1970-01-02".into(), ..Default::default() });
+        let decision = v1::DisposeRequest {
+            request_id: new_id().to_string(),
+            encounter: new_id().to_string(),
+            lane: "4".into(),
+            travellers: vec![v1::Disposition { traveller, disposition: "admitted".into(), ..Default::default() }],
+            ..Default::default()
+        };
+        lane.dispose(request_as(jones, decision)).await.unwrap();
+
+        let mut expected = BTreeSet::new();
+        for (name, year, rows) in [(OTHER, Some(1950), 0), (CROSSED, Some(1970), 1), (NAME, None, 1)] {
+            let mut request = create(name);
+            let lookout = request.lookout.as_mut().unwrap();
+            lookout.names.push(v1::Name { kind: "alias".into(), full: "Quiet Ferryman".into(), ..Default::default() });
+            lookout.birth_dates =
+                year.map_or(Vec::new(), |year| vec![format!("{year}-01-02"), format!("{year}-03-04")]);
+            let created = LookoutsClient::new(channel.clone()).create(officer_request(request)).await.unwrap();
+            let id = created.into_inner().id;
+            let look_back = v1::LookBackRequest { id: id.clone(), ..Default::default() };
+            let found = InquiriesClient::new(channel.clone()).look_back(officer_request(look_back)).await.unwrap();
+            assert_eq!(found.into_inner().found.len(), rows, "{name}");
+            expected.extend((rows > 0).then_some(id));
+            // Wait here, so that the query found for the next lookout cannot spoil this one's joint search.
+            until("exactly the lookouts with rows have notices", async || {
+                let list = NoticesClient::new(channel.clone())
+                    .list(officer_request(v1::ListNoticesRequest::default()))
+                    .await
+                    .unwrap();
+                BTreeSet::from_iter(list.into_inner().notices.into_iter().map(|it| it.record)) == expected
+            })
+            .await;
+        }
     });
 }
 

@@ -227,39 +227,67 @@ impl InquiryService {
     ) -> Result<Vec<Result<Option<Missed>, ApiError>>, ApiError> {
         let (mut period, begun, mut results) = (self.history.period_from(from).await?, Instant::now(), Vec::new());
         for together in waiting.chunks(TOGETHER).take(TURN_MAX / TOGETHER) {
-            let people = Vec::from_iter(together.iter().filter_map(|written| self.person_to_find(written)));
-            self.history.rule_out_together(&mut period, &people).await;
-            for written in together {
+            let ruled_out = self.rule_out(together, &mut period).await;
+            for (at, written) in together.iter().enumerate() {
+                // These cost nothing more, so the turn does not end among them: the next would repeat their search.
+                if ruled_out.contains(&at) && !lacks_shard {
+                    results.push(Ok(None));
+                    continue;
+                }
                 results.push(self.find_missed(written, &period, lacks_shard).await);
                 if begun.elapsed() >= TIME_SLICE {
                     return Ok(results);
                 }
             }
+            if begun.elapsed() >= TIME_SLICE {
+                break;
+            }
         }
         Ok(results)
     }
 
+    /// The positions of the look-backs that are certain to find nothing.
+    async fn rule_out(&self, together: &[Written], period: &mut Period) -> Vec<usize> {
+        let (mut positions, mut people) = (Vec::new(), Vec::new());
+        for (at, written) in together.iter().enumerate() {
+            if let Some(person) = self.person_to_find(written) {
+                positions.push(at);
+                people.push(person);
+            }
+        }
+        let ruled_out = self.history.rule_out_together(period, &people).await;
+        positions.into_iter().zip(ruled_out).filter_map(|(at, is_ruled_out)| is_ruled_out.then_some(at)).collect()
+    }
+
     /// None if there is nothing to search, or on a failure, which [`Self::find_missed`] then reports.
-    fn person_to_find(&self, Written(id, writer): &Written) -> Option<Lookout> {
-        self.gate.may_use(writer, Function::QueryHistory).then_some(())?;
-        self.records.decrypt_lookout(&self.store.watched(*id, None).ok()??).ok()
+    fn person_to_find(&self, written: &Written) -> Option<Lookout> {
+        let Written(_, writer) = written;
+        if writer.authorised.is_some() && !self.gate.may_use(writer, Function::QueryHistory) {
+            return None;
+        }
+        self.records.decrypt_lookout(&self.own_lookout(written).ok()??).ok()
+    }
+
+    /// The lookout that was written, if it is on primary and the writer created it.
+    fn own_lookout(&self, Written(id, writer): &Written) -> Result<Option<StoredRecord>, ApiError> {
+        let record = require_visible(&writer.visibility, self.store.watched(*id, None)?)?.into_inner();
+        let is_own = owner(&record.header) == Some(&writer.caller.user);
+        let is_on_primary = record.header.life.presence(writer.at).on_primary;
+        Ok((is_own && is_on_primary).then_some(record))
     }
 
     /// Notices go to a lookout's creator, so they cover only that user's own writes and what that user may read.
     async fn find_missed(
         &self,
-        Written(id, writer): &Written,
+        written: &Written,
         period: &Period,
         lacks_shard: bool,
     ) -> Result<Option<Missed>, ApiError> {
+        let Written(id, writer) = written;
         let Some(reader) = self.gate.with_function(&writer.renewed(DEADLINE), Function::QueryHistory) else {
             return Ok(None);
         };
-        let record = require_visible(&writer.visibility, self.store.watched(*id, None)?)?.into_inner();
-        let header = &record.header;
-        if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {
-            return Ok(None);
-        }
+        let Some(record) = self.own_lookout(written)? else { return Ok(None) };
         let (mut encounters, is_truncated) = match self.missed(&reader, &record, period).await {
             // The writer is told that the look-back is incomplete, and can run it again.
             Err(ApiError::Group(GroupError::Unavailable { group, .. })) => {
@@ -274,7 +302,7 @@ impl InquiryService {
         encounters.sort_by_cached_key(|(_, row)| Reverse(row.place()));
         let is_shortened = is_truncated || encounters.len() > LOOK_BACK_NOTICES_MAX;
         encounters.truncate(LOOK_BACK_NOTICES_MAX);
-        Ok(Some(Missed { reader, version: header.version, encounters, is_shortened }))
+        Ok(Some(Missed { reader, version: record.header.version, encounters, is_shortened }))
     }
 
     async fn notify_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {

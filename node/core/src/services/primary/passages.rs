@@ -21,7 +21,7 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::crossings::VisibleCrossing;
 use crate::services::primary::lane;
-use crate::services::primary::queries::QueryHistory;
+use crate::services::primary::queries::{QueryHistory, is_query};
 use crate::services::requests::fields::given;
 use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::{Logs, MergedLeaf};
@@ -29,8 +29,10 @@ use crate::services::shards::logs::{Logs, MergedLeaf};
 /// The most keys that one search tries to rule out.
 const KEYS_TOGETHER: usize = 64;
 /// A person with more keys is not searched together with others. Those searches could use up every turn of look-backs,
-/// and each turn repeats them for the people who are still waiting.
-const PERSON_KEYS_MAX: usize = 8;
+/// and each turn repeats them for the people who are still waiting. One plate can have eight keys.
+const PERSON_KEYS_MAX: usize = 16;
+/// The events for each key that the first page of such a search has room for. Every further page repeats the search.
+const EVENTS_PER_KEY: usize = 8;
 
 /// A crossing or a primary query, as the caller sees it.
 pub struct Passage {
@@ -72,7 +74,7 @@ pub struct Period {
     logs: Logs,
     leaves: Vec<Range<u64>>,
     terms: CrossingTerms,
-    /// Keys that no event of the period has.
+    /// Keys that no primary query of the period has.
     absent: BTreeSet<Subject>,
 }
 
@@ -84,18 +86,57 @@ impl QueryHistory {
         Ok(Period { from, logs, leaves, terms: self.crossing_terms()?, absent: BTreeSet::new() })
     }
 
-    /// Prepares a period for [`Self::queries_like`] of these people. Every search of the audit index reads its newest
-    /// part whole, and most keys find nothing, so one search for many keys can spare a search for each.
+    /// Prepares a period for [`Self::queries_like`] of these people, and returns for each whether it is certain that the
+    /// period has no candidate query or crossing. Every search of the audit index reads its newest part whole, and most
+    /// keys find nothing, so one search for many keys can spare a search for each.
+    ///
+    /// After a failure nothing is ruled out, and the search for each key reports it.
     #[doc(hidden)]
-    pub async fn rule_out_together(&self, period: &mut Period, people: &[Lookout]) {
-        for keys in joint_searches(Vec::from_iter(people.iter().map(keys))) {
-            let ways = Vec::from_iter(keys.iter().map(|key| FoundBy::Token(self.records.keys().ring().asked(key))));
-            // After a failure nothing is ruled out, and the search for each key reports it.
-            let first = period.logs.read(&ways, period.leaves.clone(), Order::OldestFirst).next().await;
-            if matches!(first, Ok(None)) {
-                period.absent.extend(keys);
+    pub async fn rule_out_together(&self, period: &mut Period, people: &[Lookout]) -> Vec<bool> {
+        let keys_of_each = Vec::from_iter(people.iter().map(keys));
+        for searched in joint_searches(&keys_of_each) {
+            if self.lacks_queries(period, &searched).await {
+                period.absent.extend(searched);
             }
         }
+        let (mut ruled_out, mut ways) = (Vec::new(), Vec::<Way>::new());
+        for (person, own_keys) in people.iter().zip(&keys_of_each) {
+            let has_no_query = period.logs.lost.is_empty() && own_keys.is_subset(&period.absent);
+            if has_no_query {
+                ways.extend(crossing_ways(person));
+            }
+            ruled_out.push(has_no_query);
+        }
+        for searched in ways.chunks(KEYS_TOGETHER) {
+            if !self.lacks_crossings(period.from, searched).await {
+                return vec![false; people.len()];
+            }
+        }
+        ruled_out
+    }
+
+    /// Whether it is certain that no primary query of a period has any of these keys. Other events are skipped: a new
+    /// lookout's name always finds the event of its own creation.
+    async fn lacks_queries(&self, period: &Period, keys: &[Subject]) -> bool {
+        let ways = Vec::from_iter(keys.iter().map(|key| FoundBy::Token(self.records.keys().ring().asked(key))));
+        let mut reading =
+            period.logs.read(&ways, period.leaves.clone(), Order::OldestFirst).expecting(keys.len() * EVENTS_PER_KEY);
+        for _ in 0..PASSAGES_MAX {
+            let Ok(next) = reading.next().await else { return false };
+            let Some(MergedLeaf { index, stored, .. }) = next else { return true };
+            let is_other_event = stored.open(index).is_ok_and(|leaf| !is_query(&leaf.header));
+            if !is_other_event {
+                return false;
+            }
+        }
+        false
+    }
+
+    /// Whether it is certain that no crossing since a time has any of these keys.
+    async fn lacks_crossings(&self, from: UnixMillis, ways: &[Way]) -> bool {
+        let tokens = Vec::from_iter(ways.iter().map(|way| self.records.keys().ring().crossing(way)));
+        let newest = self.crossings.store.timeline(&tokens, None, 1).await;
+        newest.is_ok_and(|rows| rows.iter().all(|position| position.at < from))
     }
 
     /// The candidate crossings for a person since a time.
@@ -105,18 +146,8 @@ impl QueryHistory {
         lookout: &Lookout,
         from: UnixMillis,
     ) -> Result<Passages, ApiError> {
-        let documents = lookout.documents.iter().flat_map(|document| Way::document(&document.number));
-        let plates = plate_writings(lookout).map(Way::Plate);
-        let born = lookout.birth_dates.iter().map(|date| Way::Born(date.to_string()));
-        // Search by name too, so that a common date of birth cannot crowd out the person's own crossings.
-        let named = lookout
-            .names
-            .first()
-            .into_iter()
-            .flat_map(|name| lookout.birth_dates.iter().filter_map(|date| Way::person(&name.full, *date)));
         let (mut passages, mut ids) = (Passages::default(), BTreeSet::new());
-        let ways: Vec<Way> = documents.chain(plates).chain(born).chain(named).collect();
-        for way in ways {
+        for way in crossing_ways(lookout) {
             // A number that is hidden from the caller finds nothing, not even that there are more results (R19).
             let is_shown = |crossing: &Crossing| crossing.ways().contains(&way);
             let (seen, next) = self
@@ -198,13 +229,26 @@ impl QueryHistory {
 }
 
 /// The keys of each search that tries to rule out the keys of several people.
-fn joint_searches(mut people: Vec<BTreeSet<Subject>>) -> Vec<Vec<Subject>> {
-    people.retain(|keys| keys.len() <= PERSON_KEYS_MAX);
+fn joint_searches(people: &[BTreeSet<Subject>]) -> Vec<Vec<Subject>> {
+    let all = people.iter().filter(|keys| keys.len() <= PERSON_KEYS_MAX).flatten().cloned();
     // At a busy border every birth date has events, which must not spoil the test of the other keys.
-    let (born, others): (Vec<Subject>, Vec<Subject>) =
-        people.into_iter().flatten().partition(|key| matches!(key, Subject::Born(_)));
+    let (born, others): (Vec<Subject>, Vec<Subject>) = all.partition(|key| matches!(key, Subject::Born(_)));
     let searches = born.chunks(KEYS_TOGETHER).chain(others.chunks(KEYS_TOGETHER));
     searches.filter(|keys| keys.len() > 1).map(<[Subject]>::to_vec).collect()
+}
+
+/// The keys that index crossings of a person.
+fn crossing_ways(lookout: &Lookout) -> Vec<Way> {
+    let documents = lookout.documents.iter().flat_map(|document| Way::document(&document.number));
+    let plates = plate_writings(lookout).map(Way::Plate);
+    let born = lookout.birth_dates.iter().map(|date| Way::Born(date.to_string()));
+    // Search by name too, so that a common date of birth cannot crowd out the person's own crossings.
+    let named = lookout
+        .names
+        .first()
+        .into_iter()
+        .flat_map(|name| lookout.birth_dates.iter().filter_map(|date| Way::person(&name.full, *date)));
+    documents.chain(plates).chain(born).chain(named).collect()
 }
 
 /// The keys that index events about a person.
@@ -234,11 +278,11 @@ mod tests {
     fn a_person_with_many_names_adds_no_joint_search() {
         let names = |numbers: Range<usize>| numbers.map(|number| Subject::Name(number.to_string()));
         let born = |date: &str| Subject::Born(date.into());
-        let people = vec![
+        let people = [
             BTreeSet::from_iter(names(0..1).chain([born("1970")])),
             BTreeSet::from_iter(names(2..200)),
             BTreeSet::from_iter(names(1..2).chain([born("1980")])),
         ];
-        assert_eq!(joint_searches(people), [vec![born("1970"), born("1980")], Vec::from_iter(names(0..2))]);
+        assert_eq!(joint_searches(&people), [vec![born("1970"), born("1980")], Vec::from_iter(names(0..2))]);
     }
 }

@@ -97,7 +97,7 @@ impl Wanted {
 
     /// Checks the unencrypted header.
     fn matches_header(&self, header: &EventHeader) -> bool {
-        (header.kind(), header.verdict()) == (Some(EventKind::Inspect), Some(Verdict::Answered))
+        is_query(header)
             && self.port.as_ref().is_none_or(|port| header.port == *port)
             && self.officer.as_ref().is_none_or(|officer| header.user == *officer)
     }
@@ -112,6 +112,11 @@ impl Wanted {
             && self.plate.as_deref().is_none_or(|plate| is_same_plate(plate, &query.plate))
             && self.lane.as_ref().is_none_or(|lane| *lane == query.lane)
     }
+}
+
+/// Whether an event is a primary query: an inspection that was answered.
+pub(super) fn is_query(header: &EventHeader) -> bool {
+    (header.kind(), header.verdict()) == (Some(EventKind::Inspect), Some(Verdict::Answered))
 }
 
 /// A part of the history.

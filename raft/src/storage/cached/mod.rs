@@ -12,7 +12,9 @@ use model::base::time::UnixMillis;
 use model::records::record::Dataset;
 use model::storage::Slotted;
 use model::storage::pointers::Pointer;
-use model::storage::tables::{APPLIED, FEED, FEED_TRIMMED, FENCE, LEVEL, OVERRIDES, POINTERS, RECORDS, TIMED, TOKENS};
+use model::storage::tables::{
+    APPLIED, ARCHIVE, FEED, FEED_TRIMMED, FENCE, LEVEL, OVERRIDES, POINTERS, RECORDS, TIMED, TOKENS,
+};
 use model::storage::view::Timed;
 use proto::transport::BoxFuture;
 
@@ -37,7 +39,11 @@ impl Scope {
         let mut rows = Vec::from([APPLIED.tag, LEVEL.tag, FENCE.tag, FEED_TRIMMED.tag].map(<[u8]>::to_vec));
         match group {
             GroupId::Directory => Self { rows: vec![Vec::new()], empty_ranges: vec![Vec::new()], filters: Vec::new() },
-            GroupId::Audit(_) => Self { rows, empty_ranges: Vec::new(), filters: Vec::new() },
+            GroupId::Audit(_) => {
+                // Every scan of the log or its index first reads which years are archived.
+                rows.push(ARCHIVE.tag.to_vec());
+                Self { rows, empty_ranges: Vec::new(), filters: Vec::new() }
+            }
             GroupId::Records(_) => {
                 rows.push(RECORDS.prefix(&(Dataset::Tecs,)));
                 let of_token = TOKENS.prefix(&(Token::default(),));

@@ -1,9 +1,12 @@
 //! What is indexed of each kind of record.
 
+use std::sync::LazyLock;
+
 use model::access::labels::Labels;
+use model::base::codec;
 use model::base::date::BirthDate;
 use model::identity::ssn;
-use model::keys::seal::Keyring;
+use model::keys::seal::{Keyring, Scope};
 use model::records::addresses;
 use model::records::case::{Case, CaseState, Details, Person};
 use model::records::crossing::Crossing;
@@ -12,7 +15,7 @@ use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::records::subject::SubjectRecord;
 use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
-use node_core::records::Records;
+use node_core::records::{Records, crypto_error};
 use node_core::runtime::error::ApiError;
 use search::Tables;
 use search::records::{Entry, Key, names, words};
@@ -39,7 +42,14 @@ pub fn of(record: &StoredRecord, records: &Records, tables: &Tables) -> Result<O
     let content = match header.kind {
         _ if header.state != RecordState::Active => return Ok(None),
         RecordKind::Lookout => {
-            Content { addresses: lookout_addresses(&records.decrypt_as::<Lookout>(record)?), ..Content::default() }
+            let plain = records.keys().open(Scope::Record(header.dataset, header.id), &record.sealed);
+            let plain = plain.map_err(|error| crypto_error(&format!("record {}", header.id), &error))?;
+            if !may_have_address(&plain) {
+                return Ok(None);
+            }
+            let lookout = codec::decode::<Lookout>(&plain)
+                .map_err(|error| ApiError::Internal(format!("record {}: {error}", header.id)))?;
+            Content { addresses: lookout_addresses(&lookout), ..Content::default() }
         }
         RecordKind::Subject => {
             let subject: SubjectRecord = records.decrypt_as(record)?;
@@ -96,6 +106,14 @@ impl Content {
     }
 }
 
+/// Whether an encoded lookout contains the label of an address. If not, it need not be decoded.
+fn may_have_address(encoded: &[u8]) -> bool {
+    static LABEL: LazyLock<String> = LazyLock::new(|| addresses::note(""));
+    let label = LABEL.as_bytes();
+    // The first byte is compared apart, which spares a call at nearly every position.
+    encoded.windows(label.len()).any(|window| window.first() == label.first() && window == label)
+}
+
 /// The addresses of a lookout, as they are searched.
 pub fn lookout_addresses(lookout: &Lookout) -> Vec<String> {
     addresses::in_remarks(lookout.remarks.as_deref().unwrap_or_default()).map(ssn::guarded_text).collect()
@@ -128,4 +146,25 @@ pub fn case_texts(case: &Case) -> Vec<String> {
 /// The non-empty texts with Social Security numbers masked, so that a search cannot confirm a guessed one.
 fn masked<'a>(texts: impl Iterator<Item = &'a String>) -> Vec<String> {
     texts.filter(|text| !text.is_empty()).map(|text| ssn::guarded_text(text)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use model::records::lookout::{Action, SubjectKind};
+
+    use super::*;
+
+    #[test]
+    fn the_encoded_form_tells_whether_a_lookout_has_an_address() {
+        let address = addresses::note("12 Quill Road");
+        let later = format!("Call first; {address}");
+        for (remarks, expected) in
+            [(None, false), (Some("Armed"), false), (Some(address.as_str()), true), (Some(later.as_str()), true)]
+        {
+            let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "A test");
+            lookout.remarks = remarks.map(str::to_string);
+            assert_eq!(lookout_addresses(&lookout).len(), usize::from(expected), "{remarks:?}");
+            assert_eq!(may_have_address(&codec::encode(&lookout).expect("encodes")), expected, "{remarks:?}");
+        }
+    }
 }

@@ -2,7 +2,7 @@
 //! pipe, over a connection of its own. Every call passes the same checks as a unary one, so a node that is removed or
 //! cut off is refused from its next call on. Revoking a certificate closes the connection beneath the stream.
 
-use std::future::ready;
+use std::future::{pending, ready};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -105,7 +105,7 @@ impl PipeService {
     fn replies(&self, remote: Option<Remote>, calls: Calls) -> BoxStream<'static, Result<peer::Reply, Status>> {
         let calls = calls.take_until(self.stopping.clone().cancelled_owned()).fuse().boxed();
         let caller = Arc::new(Caller { peers: self.peers.clone(), remote });
-        let session = Box::new(Session { caller, calls, begun: FuturesUnordered::new() });
+        let session = Box::new(Session { caller, calls, begun: Begun::new() });
         unfold(session, |mut session| async move { Some((session.next_reply().await?, session)) }).fuse().boxed()
     }
 }
@@ -132,10 +132,36 @@ struct Caller {
     remote: Option<Remote>,
 }
 
+/// The unanswered calls of a stream, and one future that never ends. `FuturesUnordered` wakes its own task whenever it
+/// has polled all its futures, and Tokio then wakes another thread. Without the extra future, which is polled only
+/// once, that would follow every lone call.
+struct Begun(FuturesUnordered<BoxFuture<'static, peer::Reply>>);
+
+impl Begun {
+    fn new() -> Self {
+        let begun = Self(FuturesUnordered::new());
+        begun.push(Box::pin(pending::<peer::Reply>()));
+        begun
+    }
+
+    fn push(&self, call: BoxFuture<'static, peer::Reply>) {
+        self.0.push(call);
+    }
+
+    fn count(&self) -> usize {
+        self.0.len() - 1
+    }
+
+    /// The next reply. None if no call is unanswered.
+    async fn next_reply(&mut self) -> Option<peer::Reply> {
+        if self.count() == 0 { None } else { self.0.next().await }
+    }
+}
+
 struct Session {
     caller: Arc<Caller>,
     calls: Calls,
-    begun: FuturesUnordered<BoxFuture<'static, peer::Reply>>,
+    begun: Begun,
 }
 
 impl Session {
@@ -143,7 +169,7 @@ impl Session {
         loop {
             let call = tokio::select! {
                 biased;
-                Some(reply) = self.begun.next() => return Some(Ok(reply)),
+                Some(reply) = self.begun.next_reply() => return Some(Ok(reply)),
                 Some(call) = self.calls.next() => call,
                 else => return None,
             };
@@ -154,7 +180,7 @@ impl Session {
                 }
                 Err(broken) => return Some(Err(broken)),
             };
-            if self.begun.len() >= CALLS_MAX {
+            if self.begun.count() >= CALLS_MAX {
                 return Some(Ok(reply_to(id, Err(Status::resource_exhausted("too many unanswered calls")))));
             }
             // Unconstrained, so that appends reach their group on the first poll, and therefore in order.
@@ -187,4 +213,32 @@ fn answer(by: Arc<Caller>, body: call::Body) -> BoxFuture<'static, Result<reply:
 fn reply_to(id: u64, answer: Result<reply::Body, Status>) -> peer::Reply {
     let failure = |status: Status| peer::Failure { code: status.code() as i32, message: status.message().into() };
     peer::Reply { id, body: Some(answer.unwrap_or_else(|status| reply::Body::Failure(failure(status)))) }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+
+    use tokio::sync::oneshot;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn after_the_first_call_a_waiting_call_wakes_no_task() {
+        let mut begun = Begun::new();
+        for id in 0..3 {
+            assert_eq!((begun.count(), begun.next_reply().await), (0, None));
+            let ((answer, answered), mut polls) = (oneshot::channel::<peer::Reply>(), 0);
+            begun.push(Box::pin(async move { answered.await.expect("answered") }));
+            let mut reply = Box::pin(begun.next_reply());
+            let counted = poll_fn(|cx| {
+                polls += 1;
+                reply.as_mut().poll(cx)
+            });
+            assert!(timeout(CALL_DEADLINE, counted).await.is_err());
+            assert!(id == 0 || polls == 2, "only at the start and at the timeout, not {polls} times");
+            answer.send(peer::Reply { id, body: None }).expect("awaited");
+            assert_eq!(reply.await, Some(peer::Reply { id, body: None }));
+        }
+    }
 }

@@ -1,7 +1,11 @@
 //! Pipelined replication to one follower: small appends are sent without waiting for the replies to earlier ones.
 //! Appends that no response depends on are held back and merged with later ones.
 
-use futures_util::stream::{BoxStream, FuturesOrdered, unfold};
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::task::{Context, Poll};
+
+use futures_util::stream::{BoxStream, unfold};
 use futures_util::{FutureExt, Stream, StreamExt};
 use openraft::EntryPayload;
 use openraft::errors::RPCError;
@@ -59,7 +63,7 @@ pub(super) fn replicate<'a>(
         next: None,
         held: None,
         sent_commit: None,
-        in_flight: FuturesOrdered::new(),
+        in_flight: VecDeque::new(),
         bytes: 0,
     };
     unfold(Some(Box::new(window)), step).fuse().boxed()
@@ -82,6 +86,26 @@ struct Sent {
     last: Option<LogId>,
     bytes: usize,
     overlaps: bool,
+}
+
+/// An append whose answer has not been passed on.
+struct InFlight<'a> {
+    call: BoxFuture<'a, Sent>,
+    ended: Option<Sent>,
+}
+
+/// Polls the unanswered appends, and removes the oldest append once it is answered. None if there is no append.
+/// `FuturesOrdered` would wake its own task after each new append, and Tokio would then wake another thread.
+fn poll_oldest(in_flight: &mut VecDeque<InFlight<'_>>, cx: &mut Context<'_>) -> Poll<Option<Sent>> {
+    for append in in_flight.iter_mut().filter(|append| append.ended.is_none()) {
+        if let Poll::Ready(sent) = append.call.as_mut().poll(cx) {
+            append.ended = Some(sent);
+        }
+    }
+    if in_flight.front().is_some_and(|oldest| oldest.ended.is_none()) {
+        return Poll::Pending;
+    }
+    Poll::Ready(in_flight.pop_front().and_then(|oldest| oldest.ended))
 }
 
 /// An append that waits for later ones.
@@ -130,7 +154,7 @@ struct Window<'a> {
     held: Option<Held>,
     /// The commit index that was last sent, and until when a newer one may wait.
     sent_commit: Option<(Option<LogId>, Instant)>,
-    in_flight: FuturesOrdered<BoxFuture<'a, Sent>>,
+    in_flight: VecDeque<InFlight<'a>>,
     bytes: usize,
 }
 
@@ -146,7 +170,7 @@ impl Window<'_> {
                 || (self.follower.is_piped() && self.in_flight.len() < IN_FLIGHT_MAX && self.bytes <= PIPED_BYTES_MAX);
             tokio::select! {
                 biased;
-                Some(sent) = self.in_flight.next() => {
+                Some(sent) = poll_fn(|cx| poll_oldest(&mut self.in_flight, cx)) => {
                     self.bytes -= sent.bytes;
                     return Some(sent);
                 }
@@ -222,8 +246,8 @@ impl Window<'_> {
         self.delay_commit_index(&mut append);
         let (last, bytes) = (append.last_log_id(), payload_bytes(&append));
         self.bytes += bytes;
-        let answer = self.follower.send(append, overlaps);
-        self.in_flight.push_back(Box::pin(answer.map(move |answer| Sent { answer, last, bytes, overlaps })));
+        let call = self.follower.send(append, overlaps).map(move |answer| Sent { answer, last, bytes, overlaps });
+        self.in_flight.push_back(InFlight { call: Box::pin(call), ended: None });
     }
 }
 
@@ -404,6 +428,26 @@ mod tests {
             let mut answers = replicate(&follower, input.chain(stream::pending()));
             assert_eq!(sent_within(&mut answers, &follower, PERIOD / 2).await, [(0, 1, 0), (1, entries, 0)]);
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_answer_waits_for_earlier_ones_and_waiting_wakes_no_task() {
+        let follower = Scripted::default();
+        let (mut answers, mut polls) = (replicate(&follower, appends(&[1, 1])), 0);
+        let counted = poll_fn(|cx| {
+            polls += 1;
+            answers.poll_next_unpin(cx)
+        });
+        assert!(tokio::time::timeout(PERIOD, counted).await.is_err());
+        assert_eq!(polls, 2, "at the start and at the timeout");
+        for (append, reply) in follower.take().into_iter().rev() {
+            assert!(answers.next().now_or_never().is_none());
+            reply.send(Ok(append.last_log_id())).expect("awaited");
+        }
+        for index in [1, 2] {
+            assert!(matches!(answers.next().await, Some(Ok(Ok(matched))) if matched == Some(id(index))));
+        }
+        assert!(answers.next().await.is_none());
     }
 
     #[tokio::test]

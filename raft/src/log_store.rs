@@ -7,10 +7,10 @@ mod sizes;
 
 pub(crate) use sizes::Sizes;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 use std::io;
-use std::ops::{Bound, RangeBounds};
+use std::ops::{Bound, Range, RangeBounds};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -81,45 +81,58 @@ pub struct LogStore {
 /// The newest entries, so that replication and apply do not read back what was just written.
 #[derive(Default)]
 struct Recent {
-    entries: BTreeMap<u64, (usize, Entry)>,
+    /// Consecutive entries, with their sizes.
+    entries: VecDeque<(usize, Entry)>,
     bytes: usize,
 }
 
 impl Recent {
+    /// Adds an entry. It replaces those from its index on, and after a gap it replaces all.
     fn push(&mut self, entry: Entry, bytes: usize) {
-        let index = entry.log_id.index;
-        if self.entries.last_key_value().is_some_and(|(last, _)| *last >= index) {
-            self.truncate_from(index);
+        self.truncate_from(entry.log_id.index);
+        if self.entries.back().is_some_and(|(_, last)| last.log_id.index + 1 != entry.log_id.index) {
+            *self = Self::default();
         }
         self.bytes += bytes;
-        self.entries.insert(index, (bytes, entry));
+        self.entries.push_back((bytes, entry));
         while self.entries.len() > RECENT_ENTRIES_MAX || self.bytes > RECENT_BYTES_MAX {
-            let Some((_, (bytes, _))) = self.entries.pop_first() else { break };
+            let Some((bytes, _)) = self.entries.pop_front() else { break };
             self.bytes -= bytes;
         }
+    }
+
+    fn count_before(&self, index: u64) -> usize {
+        let first = self.entries.front().map_or(0, |(_, entry)| entry.log_id.index);
+        index.saturating_sub(first).min(self.entries.len() as u64) as usize
+    }
+
+    fn remove(&mut self, positions: Range<usize>) {
+        self.bytes -= self.entries.drain(positions).map(|(bytes, _)| bytes).sum::<usize>();
     }
 
     fn truncate_from(&mut self, index: u64) {
-        for (_, (bytes, _)) in self.entries.split_off(&index) {
-            self.bytes -= bytes;
-        }
+        self.remove(self.count_before(index)..self.entries.len());
     }
 
-    /// The entries of a range, if all of it is here.
+    fn purge(&mut self, upto: u64) {
+        self.remove(0..self.count_before(upto + 1));
+    }
+
+    /// The entries of a range that is not empty, as many as fit `READ_BYTES_MAX`, if all of it is here.
     fn range(&self, from: u64, to: u64) -> Option<Vec<Entry>> {
-        let mut found = Vec::new();
-        let mut bytes = 0;
-        for (index, (size, entry)) in self.entries.range(from..to) {
-            if *index != from + found.len() as u64 {
-                return None;
-            }
+        let positions = self.count_before(from)..self.count_before(to);
+        if positions.len() as u64 != to - from {
+            return None;
+        }
+        let (mut found, mut bytes) = (Vec::with_capacity(positions.len()), 0);
+        for (size, entry) in self.entries.range(positions) {
             bytes += size;
             if bytes > READ_BYTES_MAX && !found.is_empty() {
-                return Some(found);
+                break;
             }
             found.push(entry.clone());
         }
-        (found.len() as u64 == to.saturating_sub(from)).then_some(found)
+        Some(found)
     }
 }
 
@@ -363,12 +376,7 @@ impl RaftLogStorage<Config> for LogStore {
 
     async fn purge(&mut self, upto: LogId) -> Result<(), io::Error> {
         let stored = codec::encode(&StoredLogId::from(upto)).map_err(io::Error::other)?;
-        {
-            let mut recent = self.recent();
-            let kept = recent.entries.split_off(&(upto.index + 1));
-            let gone = std::mem::replace(&mut recent.entries, kept);
-            recent.bytes -= gone.values().map(|(bytes, _)| bytes).sum::<usize>();
-        }
+        self.recent().purge(upto.index);
         self.with_sizes(|sizes| sizes.purge(upto.index));
         self.write(vec![
             Op::Put(keys::purged(self.group), stored),
@@ -390,6 +398,26 @@ mod tests {
 
     fn entry(index: u64) -> Entry {
         Entry { log_id: LogId::new(LeaderId { term: 1, node_id: 1 }, index), payload: EntryPayload::Blank }
+    }
+
+    #[test]
+    fn memory_serves_only_ranges_that_it_has_in_full() {
+        let read = |recent: &Recent, from: u64, to: u64| {
+            recent.range(from, to).map(|entries| Vec::from_iter(entries.iter().map(|entry| entry.log_id.index)))
+        };
+        let mut recent = Recent::default();
+        assert_eq!(read(&recent, 0, 1), None);
+        (11..=20).for_each(|index| recent.push(entry(index), 10));
+        recent.purge(12);
+        recent.push(entry(16), 1);
+        assert_eq!((read(&recent, 13, 17), recent.bytes), (Some(vec![13, 14, 15, 16]), 31));
+        assert_eq!([read(&recent, 12, 14), read(&recent, 16, 18), read(&recent, 13, u64::MAX)], [None, None, None]);
+        (50..=52).for_each(|index| recent.push(entry(index), READ_BYTES_MAX / 2));
+        assert_eq!([read(&recent, 16, 17), read(&recent, 50, 53)], [None, Some(vec![50, 51])]);
+        recent.push(entry(53), RECENT_BYTES_MAX);
+        assert_eq!([read(&recent, 52, 54), read(&recent, 53, 54)], [None, Some(vec![53])]);
+        recent.truncate_from(1);
+        assert_eq!((read(&recent, 53, 54), recent.bytes), (None, 0));
     }
 
     #[tokio::test]

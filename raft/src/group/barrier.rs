@@ -73,7 +73,9 @@ impl Group {
         });
         let index = index.await?;
         self.require_current(index)?;
-        self.applied(index, left()).await?;
+        if self.applied_now() < index {
+            self.applied(index, left()).await?;
+        }
         Ok(index)
     }
 

@@ -12,6 +12,7 @@ use model::storage::tables::{
 
 use crate::storage::{Op, Reader, Result, Visit, after_prefix};
 
+/// `FRONTIER` must stay out: a replica whose stored tree was rewritten has to show it in its next root.
 const TABLES: [&[u8]; 11] = [
     LEVEL.tag,
     FENCE.tag,

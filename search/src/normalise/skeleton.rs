@@ -3,6 +3,23 @@
 //!
 //! These forms mainly select which words are compared (`compare::pair`); weights come from the learned tables.
 
+use std::hint::select_unpredictable;
+
+/// For a letter and the next one, by [`place`]: the bits that folding flips in the first, and whether it takes both.
+const PAIRS: &[[(u8, bool); 27]; 27] = &{
+    let (mut pairs, mut at) = ([[(0, false); 27]; 27], 0);
+    while at < 27 * 27 {
+        let (this, next) = (b'a' + (at / 27) as u8, b'a' + (at % 27) as u8);
+        let (letter, takes_both) = folded_pair(this, next);
+        pairs[at / 27][at % 27] = (letter ^ this, takes_both);
+        at += 1;
+    }
+    pairs
+};
+/// A bit for each vowel and for each consonant, by [`place`].
+const VOWELS: u32 = 0b01_0001_0000_0100_0001_0001_0001;
+const CONSONANTS: u32 = ((1 << 26) - 1) ^ VOWELS;
+
 /// The folded form: doubled letters become single, `ph` becomes `f`, `ou` and `oo` become `u`, `ee` and `y` become `i`,
 /// `ck`, `q` and most `c` become `k`, and `z` becomes `s`. An `h` is dropped after a consonant or if no vowel follows.
 pub fn fold(latin: &str) -> String {
@@ -11,31 +28,48 @@ pub fn fold(latin: &str) -> String {
     String::from_utf8(folded).unwrap_or_default()
 }
 
-/// Appends the folded form.
+/// Appends the folded form. A query folds hundreds of letters, and branches on them are unpredictable, so it has none.
 pub fn fold_into(letters: &[u8], folded: &mut Vec<u8>) {
-    let (mut at, mut last) = (0, 0u8);
-    while at < letters.len() {
-        let (this, next) = (letters[at], letters.get(at + 1).copied().unwrap_or(0));
-        let (letter, consumed) = match (this, next) {
-            (b'p', b'h') => (b'f', 2),
-            (b'o', b'u') | (b'o', b'o') => (b'u', 2),
-            (b'e', b'e') => (b'i', 2),
-            (b'd', b'j') => (b'j', 2),
-            (b'c', b'h') => (b'c', 2),
-            (b'c', b'e' | b'i' | b'y') => (b's', 1),
-            (b'c', b'k') => (b'k', 2),
-            (b'c' | b'q', _) => (b'k', 1),
-            (b'y', _) => (b'i', 1),
-            (b'z', _) => (b's', 1),
-            _ => (this, 1),
-        };
-        at += consumed;
-        let is_silent = || (!vowel(last) && last.is_ascii_lowercase()) || !letters.get(at).is_some_and(|it| vowel(*it));
-        if (letter == b'h' && is_silent()) || (letter == last && letter.is_ascii_lowercase()) {
-            continue;
-        }
-        folded.push(letter);
-        last = letter;
+    let has = |set: u32, letter: u8| (set >> place(letter)) & 1 == 1;
+    let from = folded.len();
+    folded.extend_from_slice(letters);
+    let slots = &mut folded[from..];
+    let (mut length, mut last, mut is_taken) = (0, 0u8, false);
+    for (at, &this) in letters.iter().enumerate() {
+        let next = letters.get(at + 1).copied().unwrap_or(0);
+        let (flipped, takes_both) = PAIRS[place(this)][place(next)];
+        let letter = this ^ flipped;
+        let is_silent = (letter == b'h') & (has(CONSONANTS, last) | !has(VOWELS, next));
+        let is_doubled = (letter == last) & letter.is_ascii_lowercase();
+        let is_dropped = is_taken | is_silent | is_doubled;
+        slots[length] = letter;
+        length += usize::from(!is_dropped);
+        last = select_unpredictable(is_dropped, last, letter);
+        is_taken = takes_both & !is_taken;
+    }
+    folded.truncate(from + length);
+}
+
+/// A letter's place in the alphabet, from 0; 26 for any other byte.
+#[inline]
+fn place(byte: u8) -> usize {
+    usize::from(byte.wrapping_sub(b'a').min(26))
+}
+
+/// What a letter becomes before another, and whether that stands for both.
+const fn folded_pair(this: u8, next: u8) -> (u8, bool) {
+    match (this, next) {
+        (b'p', b'h') => (b'f', true),
+        (b'o', b'u') | (b'o', b'o') => (b'u', true),
+        (b'e', b'e') => (b'i', true),
+        (b'd', b'j') => (b'j', true),
+        (b'c', b'h') => (b'c', true),
+        (b'c', b'e' | b'i' | b'y') => (b's', false),
+        (b'c', b'k') => (b'k', true),
+        (b'c' | b'q', _) => (b'k', false),
+        (b'y', _) => (b'i', false),
+        (b'z', _) => (b's', false),
+        _ => (this, false),
     }
 }
 
@@ -112,7 +146,29 @@ mod tests {
         }
     }
 
+    /// Folds without the tables.
+    fn folded_by_the_rules(letters: &[u8]) -> Vec<u8> {
+        let (mut folded, mut at, mut last) = (Vec::new(), 0, 0u8);
+        while at < letters.len() {
+            let (letter, takes_both) = folded_pair(letters[at], letters.get(at + 1).copied().unwrap_or(0));
+            at += 1 + usize::from(takes_both);
+            let is_silent =
+                (!vowel(last) && last.is_ascii_lowercase()) || !letters.get(at).is_some_and(|it| vowel(*it));
+            let is_dropped = (letter == b'h' && is_silent) || (letter == last && letter.is_ascii_lowercase());
+            if !is_dropped {
+                folded.push(letter);
+                last = letter;
+            }
+        }
+        folded
+    }
+
     proptest! {
+        #[test]
+        fn the_tables_fold_as_the_rules_do(word in "[a-z0-9_{é]{0,20}|[acehkopuy1]{0,12}|([a-z]h){1,9}") {
+            prop_assert_eq!(fold(&word).into_bytes(), folded_by_the_rules(word.as_bytes()));
+        }
+
         #[test]
         fn a_skeleton_is_no_longer_than_its_word(latin in "[a-z0-9]{0,60}") {
             let folded = fold(&latin);

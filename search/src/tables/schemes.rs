@@ -10,6 +10,8 @@ const SCHEMES: &str = include_str!("../../data/schemes.txt");
 /// The most spellings that one scheme gives a word. Beyond that, only a rule's first alternative is used.
 const WAYS_MAX: usize = 8;
 const SCHEMES_MAX: usize = 16;
+/// The most alternatives of a rule.
+const CHOICES_MAX: usize = 4;
 /// The fewest letters of a word that is respelt. Shorter words would match too many others in some scheme.
 const LETTERS_FROM: usize = 5;
 
@@ -27,8 +29,8 @@ struct Rule {
     written: &'static [u8],
     begins: bool,
     before: Before,
-    /// The alternatives, separated by `|`, and their number.
-    instead: &'static [u8],
+    /// The alternatives, and their number.
+    instead: [&'static [u8]; CHOICES_MAX],
     choices: usize,
 }
 
@@ -41,7 +43,8 @@ impl Rule {
             _ => Before::Anything,
         };
         let written = Some(pattern.trim_matches(['^', '_', '$']).as_bytes()).filter(|written| !written.is_empty())?;
-        let (instead, choices) = (instead.as_bytes(), instead.split('|').count());
+        let choices = Some(instead.split('|').count()).filter(|choices| *choices <= CHOICES_MAX)?;
+        let instead = std::array::from_fn(|at| instead.split('|').nth(at).unwrap_or_default().as_bytes());
         Some(Self { scheme, written, begins: pattern.starts_with('^'), before, instead, choices })
     }
 
@@ -54,10 +57,6 @@ impl Rule {
                 Before::Vowel => rest.first().is_some_and(|next| skeleton::vowel(*next)),
                 Before::End => rest.is_empty(),
             }
-    }
-
-    fn alternatives(&self) -> impl Iterator<Item = &'static [u8]> {
-        self.instead.split(|byte| *byte == b'|')
     }
 }
 
@@ -130,7 +129,7 @@ fn spell(word: &[u8], steps: &[Step<'_>], mut way: usize, spelt: &mut Vec<u8>) {
     spelt.clear();
     for &Step { rule, at, choices } in steps {
         spelt.extend_from_slice(&word[done..at]);
-        spelt.extend_from_slice(rule.alternatives().nth(way % choices).unwrap_or_default());
+        spelt.extend_from_slice(rule.instead[way % choices]);
         way /= choices;
         done = at + rule.written.len();
     }
@@ -150,7 +149,8 @@ mod tests {
         let fitting = |at: usize| Some((at, rules.iter().find(|rule| rule.fits(word, at))?));
         let (mut ways, mut done) = (vec![Vec::<u8>::new()], 0);
         while let Some((at, rule)) = (done..word.len()).find_map(fitting) {
-            let (meant, kept) = (rule.alternatives().take(WAYS_MAX / ways.len()), &word[done..at]);
+            let (meant, kept) =
+                (rule.instead.into_iter().take(rule.choices.min(WAYS_MAX / ways.len())), &word[done..at]);
             ways = meant.flat_map(|instead| ways.iter().map(move |way| [&way[..], kept, instead].concat())).collect();
             done = at + rule.written.len();
         }

@@ -110,12 +110,8 @@ impl Originals {
     /// name, as it nearly always does after two typos.
     pub fn of(letters: Letters, has_unattested: bool) -> Self {
         let typos = if letters.row.len() >= ONE_TYPO_FROM { Typos::of(&letters.row) } else { Typos::default() };
-        let mut steps = Vec::new();
-        if has_unattested && letters.row.len() >= TWO_TYPOS_FROM {
-            steps.reserve(128);
-            typos.changes(Slip::Likely, |step| steps.push(step));
-            steps.sort_unstable_by_key(|step| step.areas);
-        }
+        let may_have_two = has_unattested && letters.row.len() >= TWO_TYPOS_FROM;
+        let steps = if may_have_two { typos.likely_changes() } else { Vec::new() };
         Self { pattern: Box::new(Pattern::of(&letters.row)), letters, typos, steps }
     }
 

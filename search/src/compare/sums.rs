@@ -88,6 +88,34 @@ const TYPOS: &[(u32, u8, u8); SLOTS] = &{
     typos
 };
 
+const LIKELY_COUNT: usize = {
+    let (mut count, mut at) = (0, 0);
+    while at < 32 * 32 {
+        count += matches!(TYPO_KINDS[at / 32][at % 32], Some(Slip::Likely)) as usize;
+        at += 1;
+    }
+    count
+};
+
+/// What undoing each likely typo adds to a sum, and the position in [`CHARACTERS`] of what was written. Sorted by
+/// [`Sum::areas`].
+const LIKELY: &[(Sum, u8); LIKELY_COUNT] = &{
+    let (mut sorted, mut count, mut at) = ([(Sum { areas: 0, letters: 0 }, 0u8); LIKELY_COUNT], 0usize, 0);
+    while at < 32 * 32 {
+        if matches!(TYPO_KINDS[at / 32][at % 32], Some(Slip::Likely)) {
+            let (sum, mut slot) = (change(at / 32, at % 32), count);
+            while slot > 0 && sorted[slot - 1].0.areas > sum.areas {
+                sorted[slot] = sorted[slot - 1];
+                slot -= 1;
+            }
+            sorted[slot] = (sum, (at / 32) as u8);
+            count += 1;
+        }
+        at += 1;
+    }
+    sorted
+};
+
 const fn typo_kind(written: u8, meant: u8) -> Option<Slip> {
     match (written, meant) {
         _ if written == meant => None,
@@ -161,6 +189,18 @@ impl Typos {
         }
     }
 
+    /// The [`Self::changes`] of the likely typos, sorted by [`Sum::areas`].
+    pub fn likely_changes(self) -> Vec<Sum> {
+        let (mut sums, mut count) = (vec![Sum::default(); LIKELY_COUNT], 0);
+        // A branch on each typo would be unpredictable.
+        for &(sum, written) in LIKELY {
+            sums[count] = sum;
+            count += ((self.0 >> written) & 1) as usize;
+        }
+        sums.truncate(count);
+        sums
+    }
+
     /// The typo whose undoing adds this to [`Sum::letters`].
     pub fn with_change(self, change: u32) -> Option<Slip> {
         let mut slot = change as usize % SLOTS;
@@ -217,6 +257,12 @@ mod tests {
                 let wanted = expected.iter().filter(|(_, typo_kind)| **typo_kind <= worst).map(|(change, _)| *change);
                 prop_assert_eq!(changes, wanted.collect::<BTreeSet<u32>>());
             }
+            let (mut likely, mut listed) = (Vec::<Sum>::new(), typos.likely_changes());
+            typos.changes(Slip::Likely, |change| likely.push(change));
+            prop_assert!(listed.is_sorted_by_key(|change| change.areas));
+            likely.sort_unstable();
+            listed.sort_unstable();
+            prop_assert_eq!(listed, likely);
             for change in TYPOS.iter().map(|typo| typo.0).chain(1..50) {
                 prop_assert_eq!(typos.with_change(change), expected.get(&change).copied());
             }

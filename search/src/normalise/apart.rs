@@ -109,4 +109,14 @@ mod tests {
         }
         assert_eq!(respelt("Nouredine Bensalem", Tables::shared()).as_deref(), Some("nour eddine Bensalem"));
     }
+
+    #[test]
+    fn a_person_s_spellings_include_every_kind_of_respelt_compound() {
+        let tables = Tables::shared();
+        let with_din = DIN_SPELLINGS.map(|din| format!("nour{din}"));
+        for name in with_din.iter().map(String::as_str).chain(["abdiqadir", "cabdiqadir", "nouredîne"]) {
+            let expected = respelt(&name.to_uppercase(), tables).expect(name);
+            assert!(crate::normalise::rewrite::of_person(name, tables).contains(&expected), "{name}");
+        }
+    }
 }

@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use crate::tables::frozen::Tables;
+
 /// The most names taken from one text.
 const NAMES_MAX: usize = 8;
 
@@ -47,11 +49,19 @@ const ATTACHED: &str = "又名|别名|別名|曾用名|又称|又稱|（化名|(
 /// Punctuation around a name or a joiner.
 const EDGES: [char; 15] = ['(', ')', '[', ']', ',', ';', ':', '"', '“', '”', '（', '）', '，', '：', ' '];
 
+/// The first word of each joiner.
+pub(crate) fn first_words() -> impl Iterator<Item = &'static str> {
+    let joiners = JOINERS.into_iter().flat_map(|(_, joiners)| joiners.split('|'));
+    joiners.filter_map(|joiner| joiner.split(' ').next())
+}
+
 /// The names that joiners connect; none if the text has no joiner. A single word replaces the first or last word of the
 /// name beside it, so `Jan Kowalski vel Nowak` gives `Jan Nowak`.
-pub(crate) fn names(text: &str) -> Vec<String> {
+pub(crate) fn names(text: &str, tables: &Tables) -> Vec<String> {
     let text = detached(text);
-    if text.split_whitespace().nth(2).is_none() {
+    let mut inner = text.split_whitespace();
+    let has_ends = inner.next().is_some() && inner.next_back().is_some();
+    if !has_ends || !inner.any(|word| tables.joiner_starts.contains(key_of(word).as_str())) {
         return Vec::new();
     }
     let words = Vec::from_iter(text.split_whitespace());
@@ -92,10 +102,14 @@ fn detached(text: &str) -> Cow<'_, str> {
     text
 }
 
+/// A word in the form of [`JOINERS`].
+fn key_of(word: &str) -> String {
+    word.trim_matches(EDGES).replace(['.', '/'], "").to_lowercase()
+}
+
 /// The words of each name, and the kind of each joiner between them.
 fn split<'a>(words: &[&'a str]) -> (Vec<Vec<&'a str>>, Vec<Single>) {
-    let key = |word: &&str| word.trim_matches(EDGES).replace(['.', '/'], "").to_lowercase();
-    let keys = Vec::from_iter(words.iter().map(key));
+    let keys = Vec::from_iter(words.iter().copied().map(key_of));
     let (mut sides, mut singles, mut start) = (Vec::new(), Vec::new(), 0);
     for at in 1..words.len() - 1 {
         if at > start
@@ -161,6 +175,10 @@ fn trimmed<'a>(words: &[&'a str]) -> Vec<&'a str> {
 mod tests {
     use super::*;
 
+    fn names(text: &str) -> Vec<String> {
+        super::names(text, Tables::shared())
+    }
+
     #[test]
     fn joined_names_are_taken_apart() {
         for (text, expected) in [
@@ -179,6 +197,13 @@ mod tests {
             ("سمير حداد الملقب أبو علي", "سمير حداد|أبو علي"),
         ] {
             assert_eq!(names(text).join("|"), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn every_joiner_is_found_between_the_first_and_the_last_word() {
+        for joiner in JOINERS.into_iter().flat_map(|(_, joiners)| joiners.split('|')) {
+            assert_eq!(names(&format!("Lee {joiner}/ Roe")), ["Lee", "Roe"], "{joiner}");
         }
     }
 

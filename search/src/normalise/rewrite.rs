@@ -1,6 +1,8 @@
 //! Alternative spellings of a name that undo the conventions of airlines and passports. They are
 //! tried in addition to the name as written, so a wrong guess loses no match.
 
+use std::borrow::Cow;
+
 use model::base::limits::NAME_CHARS_MAX;
 
 use crate::normalise::common::is_alphabetic;
@@ -67,7 +69,10 @@ pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
         all.push(name.replace("NXX", "N").replace("UXX", "U"));
     }
     all.extend(arabic(&name));
-    all.extend(super::apart::respelt(&name, tables));
+    // Every compound that is respelt has `DI` or `EE`.
+    if !name.is_ascii() || has_pair(&name, &[*b"DI", *b"EE"]) {
+        all.extend(super::apart::respelt(&name, tables));
+    }
     if has_pair(&name, &[*b"LV", *b"NV", *b"YU", *b"AB"]) {
         let words = name.split_inclusive(|c: char| !is_alphabetic(c)).map(|word| respelt(word, tables));
         all.extend(Some(words.collect::<String>()).filter(|other| *other != name));
@@ -77,14 +82,14 @@ pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
 
 /// `LV` and `LYU` are passport spellings of Lü, so they become `LU`, as Lü does when it is folded. `ABOURACHID` becomes
 /// `ABU RACHID`, unless the whole word is an attested name.
-fn respelt(piece: &str, tables: &Tables) -> String {
+fn respelt<'a>(piece: &'a str, tables: &Tables) -> Cow<'a, str> {
     let (word, separator) = piece.split_at(piece.trim_end_matches(|c: char| !is_alphabetic(c)).len());
     let kunya = ["ABOU", "ABU"].iter().find_map(|prefix| word.strip_prefix(prefix)).filter(|rest| rest.len() >= 4);
     match (word, kunya) {
-        ("LV" | "LYU", _) => format!("LU{separator}"),
-        ("NV" | "NYU", _) => format!("NU{separator}"),
-        (_, Some(rest)) if !tables.is_attested(&word.to_lowercase()) => format!("ABU {rest}{separator}"),
-        _ => piece.to_string(),
+        ("LV" | "LYU", _) => format!("LU{separator}").into(),
+        ("NV" | "NYU", _) => format!("NU{separator}").into(),
+        (_, Some(rest)) if !tables.is_attested(&word.to_lowercase()) => format!("ABU {rest}{separator}").into(),
+        _ => piece.into(),
     }
 }
 

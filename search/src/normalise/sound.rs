@@ -77,6 +77,21 @@ fn next(rest: &[u8], reader: Reader, last: Option<u8>) -> (&[u8], usize) {
     }
 }
 
+/// If `false`, [`next`] gives every reader the same sounds.
+fn may_be_read_differently(latin: &str) -> bool {
+    latin.bytes().any(|letter| matches!(letter, b'c' | b'j' | b'u' | b'w'))
+        || matches!(latin.as_bytes(), [.., b'e' | b'h'] | [.., b'e', b'r'])
+}
+
+fn hash_of(latin: &str, reader: Reader) -> u64 {
+    let (mut hash, mut length) = (0u64, 0);
+    for_each_sound(latin, reader, |sound| {
+        hash = (hash.rotate_left(23) ^ u64::from(sound)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        length += 1;
+    });
+    if length < SOUNDS_FROM { 0 } else { hash | 1 }
+}
+
 /// A hash of each code; 0 if the code is too short.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Hashes([u64; 2]);
@@ -84,14 +99,12 @@ pub struct Hashes([u64; 2]);
 impl Hashes {
     /// The word must consist of `a` to `z`.
     pub fn of(latin: &str) -> Self {
-        Self(READERS.map(|reader| {
-            let (mut hash, mut length) = (0u64, 0);
-            for_each_sound(latin, reader, |sound| {
-                hash = (hash.rotate_left(23) ^ u64::from(sound)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-                length += 1;
-            });
-            if length < SOUNDS_FROM { 0 } else { hash | 1 }
-        }))
+        // Only `x` has more sounds than letters.
+        if latin.len() < SOUNDS_FROM && !latin.bytes().any(|letter| letter == b'x') {
+            return Self::default();
+        }
+        let western = hash_of(latin, Reader::Western);
+        Self([western, if may_be_read_differently(latin) { hash_of(latin, Reader::Central) } else { western }])
     }
 
     /// Those of the codes that are long enough.
@@ -129,6 +142,17 @@ pub fn alike(one: &[Vec<u8>; 2], other: &str) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_shortcuts_agree_with_hashing_both_codes() {
+        let letters = || 'a'..='z';
+        for pair in letters().flat_map(|one| letters().map(move |next| format!("{one}{next}"))) {
+            for (before, after) in [("", "lam"), ("mar", ""), ("", "armatin"), ("marat", "lin"), ("maratin", "")] {
+                let word = format!("{before}{pair}{after}");
+                assert_eq!(Hashes::of(&word), Hashes(READERS.map(|reader| hash_of(&word, reader))), "{word}");
+            }
+        }
+    }
 
     #[test]
     fn schemes_of_romanisation_sound_alike_and_other_names_do_not() {

@@ -21,11 +21,11 @@ const GREEK: [&str; 2] = ["abehikmnoptuvxyzáéíó", "αβεηικμνορτυ�
 pub(crate) fn of(name: &str, tables: &Tables) -> Vec<String> {
     let name = cut(name, NAME_CHARS_MAX);
     if name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b' ') && count(name, b' ') < 3 {
-        return joiners::names(name);
+        return joiners::names(name, tables);
     }
     let repaired = repair::repaired(name).or_else(|| repair::guessed(name));
     let meant = repaired.as_deref().unwrap_or(name);
-    let joined = joiners::names(meant);
+    let joined = joiners::names(meant, tables);
     let mut all = if joined.is_empty() { parts(meant) } else { Vec::new() };
     for name in joined {
         all.extend(Some(parts(&name)).filter(|parts| !parts.is_empty()).unwrap_or_else(|| vec![name]));

@@ -7,6 +7,7 @@
 use hanconv::RawDictionary;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::normalise::joiners;
 use crate::normalise::script::Script;
 use crate::normalise::tokens::Word;
 use crate::tables::channel::Channel;
@@ -84,6 +85,8 @@ pub struct Tables {
     /// The legal forms, the first words of legal phrases, and the business words that have a canonical form.
     of_firms: FxHashSet<&'static str>,
     dropped: FxHashSet<&'static str>,
+    /// See [`joiners::first_words`].
+    pub(crate) joiner_starts: FxHashSet<&'static str>,
     pub(crate) firm_words: FirmWords,
     /// The simplified form of each traditional Chinese character.
     simplified: FxHashMap<char, char>,
@@ -118,6 +121,7 @@ impl Tables {
             firms: FxHashMap::default(),
             of_firms: FxHashSet::default(),
             dropped: FxHashSet::default(),
+            joiner_starts: joiners::first_words().collect(),
             firm_words: FirmWords::default(),
             simplified: simplified_characters(),
             schemes: Schemes::standard(),

@@ -9,6 +9,7 @@
 
 use crate::normalise::firm_pieces::{Piece, is_unspaced, lookup_form, pieces, push_lookup_form};
 use crate::normalise::script::{self, Script};
+use crate::normalise::text::{without_end, without_start};
 use crate::normalise::tokens::{self, MakeToken, Plain, Token, Word};
 use crate::normalise::vessels;
 use crate::tables::firm_words::{Certainty, Meaning, Role};
@@ -113,9 +114,15 @@ pub(crate) enum Side {
     Listed,
 }
 
+/// A name reduced to one word: its initials, and all its words run together.
+pub(crate) fn shortenings(name: &str, tables: &Tables) -> [Option<String>; 2] {
+    let name = FirmName::of(name, tables);
+    let run_together = name.run_together();
+    [abbreviation(name.parts, tables), run_together]
+}
+
 /// `irgc` for `Islamic Revolutionary Guard Corps`.
-pub(crate) fn abbreviation(name: &str, tables: &Tables) -> Option<String> {
-    let mut parts = FirmName::of(name, tables).parts;
+fn abbreviation(mut parts: Vec<Part>, tables: &Tables) -> Option<String> {
     parts.retain(|part| !part.meaning.is_some_and(|meaning| matches!(meaning.role, Role::Form | Role::Filler)));
     let firsts = || parts.iter().filter_map(|part| part.piece.text.chars().next());
     if !ABBREVIATED_WORDS.contains(&parts.len()) || !firsts().all(|c| c.is_ascii_alphabetic() || is_romanised(c)) {
@@ -124,11 +131,6 @@ pub(crate) fn abbreviation(name: &str, tables: &Tables) -> Option<String> {
     let mut letters = String::new();
     firsts().for_each(|c| script::latin(c, &mut letters));
     Some(letters).filter(|letters| !tables.is_attested(letters) && tables.class(letters) == Class::Name)
-}
-
-/// `uralvagonzavod` for `JSC Ural Vagon Zavod`. Two-word names need no such form, since the alignment joins word pairs.
-pub(crate) fn run_together(name: &str, tables: &Tables) -> Option<String> {
-    FirmName::of(name, tables).run_together()
 }
 
 /// A word's meaning, if that does not depend on its position in a name.
@@ -208,6 +210,8 @@ impl<'a> FirmName<'a> {
         self.parts.len() > 1 && self.parts.iter().all(|part| part.certain_meaning().is_none() && fits(part))
     }
 
+    /// `uralvagonzavod` for `JSC Ural Vagon Zavod`. Two-word names need no such form, since the alignment joins word
+    /// pairs.
     fn run_together(&self) -> Option<String> {
         let words = || self.parts.iter().filter(|part| !part.meaning.is_some_and(|it| it.role == Role::Form));
         let letters = || words().flat_map(|part| part.piece.text.chars());
@@ -332,10 +336,10 @@ impl<'a> FirmName<'a> {
 
     /// `gradient` and `jsc` for `JSCGRADIENT`.
     fn without_joined_form<'p>(&self, part: &'p Part) -> Option<(&'p str, &'static str)> {
-        let text = Some(part.piece.text.as_str()).filter(|_| part.is_distinctive())?;
-        let split = |form: &&'static str| Some((text.strip_suffix(form).or_else(|| text.strip_prefix(form))?, *form));
-        let (rest, form) = JOINED_FORMS.iter().find_map(split)?;
-        (rest.len() >= JOINED_REST_MIN && !self.tables.is_attested(text)).then_some((rest, form))
+        let text =
+            Some(part.piece.text.as_str()).filter(|text| part.is_distinctive() && !self.tables.is_attested(text))?;
+        let split = |form: &&'static str| Some((without_end(text, form).or_else(|| without_start(text, form))?, *form));
+        JOINED_FORMS.iter().find_map(split).filter(|(rest, _)| rest.len() >= JOINED_REST_MIN)
     }
 }
 

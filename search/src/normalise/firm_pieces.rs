@@ -65,6 +65,9 @@ pub(crate) fn pieces(name: &str, tables: &Tables) -> Vec<Piece> {
 
 /// The range from the first quotation mark to the last.
 fn quoted(name: &str) -> Option<(usize, usize)> {
+    if name.bytes().all(|byte| byte.is_ascii() && !matches!(byte, b'"' | b'\'')) {
+        return None;
+    }
     let is_letter = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
     let opens = |(at, c): &(usize, char)| {
         QUOTES.contains(c) || SINGLE_QUOTES.contains(c) && !is_letter(name[..*at].chars().next_back())
@@ -89,6 +92,10 @@ impl Splitter<'_> {
     /// starts a new one.
     fn word(&mut self, word: &str) {
         if self.in_run && AND.contains(&word) {
+            return;
+        }
+        if !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+            self.push(word);
             return;
         }
         let parts = || word.split(['.', '/']).filter(|part| !part.is_empty());

@@ -1,5 +1,7 @@
 //! A spelling of Latin words on which the usual romanisations of Cyrillic agree, and the inflections in that spelling.
 
+use crate::normalise::text::is_among;
+
 const ENDINGS: [&str; 22] = [
     "", "a", "e", "i", "o", "u", "s", "oe", "oi", "ae", "ei", "ai", "ou", "es", "as", "os", "ih", "om", "ov", "ogo",
     "ego", "ami",
@@ -39,5 +41,5 @@ pub(crate) fn loose(latin: &str) -> String {
 
 /// Whether the end of a [`loose`] spelling is an inflection.
 pub(crate) fn is_ending(ending: &str) -> bool {
-    ENDINGS.contains(&ending)
+    is_among(ending, &ENDINGS)
 }

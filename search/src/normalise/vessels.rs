@@ -38,7 +38,7 @@ pub(crate) fn rewrite<'a>(words: &'a [&str]) -> impl Iterator<Item = Rewrite> + 
 
 /// The value of `044`, `No7` or `61st`.
 pub(crate) fn digits(word: &str) -> Option<u64> {
-    let word = word.trim_start_matches("no");
+    let word = word.bytes().any(|byte| byte.is_ascii_digit()).then_some(word)?.trim_start_matches("no");
     AFTER_NUMBER.iter().find_map(|ending| word.strip_suffix(ending)).unwrap_or(word).parse().ok()
 }
 

@@ -69,32 +69,58 @@ pub struct PreparedQuery {
 impl PreparedQuery {
     /// Prepares a query.
     pub fn new(query: &Query, tables: &Tables) -> Self {
-        let name = query.name.as_deref().unwrap_or_default();
+        let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
+        let mut this = Self {
+            readings: Vec::new(),
+            written: Vec::new(),
+            personal: 0,
+            only_personal: 0,
+            split: None,
+            namesakes: false,
+            is_graded: false,
+            countries: query.nationality.iter().map(keyed_country).collect(),
+            number_kinds: numbers::query_kinds(query, &numbers),
+            originals: None,
+            rarity: 0,
+            enough: 0,
+            country_most: scorer::country_most(query),
+            birth_dates: Vec::from_iter(query.birth_date),
+            number_keys: numbers.iter().flat_map(Number::query_keys).collect(),
+            numbers,
+            other_numbers: Arc::default(),
+            particulars: None,
+        };
+        if let Some(name) = &query.name {
+            this.read_name(name, tables);
+        }
+        this.enough = scorer::enough(query.threshold, this.originals.is_some());
+        this
+    }
+
+    fn read_name(&mut self, name: &str, tables: &Tables) {
         let (plain, of_person) = (Plain::of(name, tables), rewrite::of_person(name, tables));
         let mut read = plain.readings(Token::new, tables);
         read.retain(|tokens| !tokens.is_empty());
         add_readings(&mut read, &of_person, Token::new, tables);
         let unsplit = read.len();
         add_readings(&mut read, apart::split(name, tables).as_slice(), Token::new, tables);
-        let split = (read.len() > unsplit).then_some(unsplit);
+        self.split = (read.len() > unsplit).then_some(unsplit);
         let other_spellings = spellings::of(name, tables);
         for tokens in other_spellings.iter().flat_map(|spelling| readings(spelling, tables)) {
             add_new(&mut read, tokens);
         }
-        let personal = read.len();
+        self.personal = read.len();
         let without_titles = |tokens: &Vec<Token>| -> String {
             tokens.iter().filter(|token| token.class != Class::Title).map(|token| &*token.text).collect()
         };
-        let spelt = query.name.iter().chain(&of_person).chain(&other_spellings).map(|name| written_letters(name));
-        let written = spelt.chain(read.iter().map(without_titles)).collect();
+        let spelt = std::iter::once(name).chain(of_person.iter().chain(&other_spellings).map(String::as_str));
+        self.written = spelt.map(written_letters).chain(read.iter().map(without_titles)).collect();
         let of_firm = FirmReadings::of(name, &other_spellings, Side::Query, Token::new, tables);
         let is_only_personal = |tokens: &Vec<Token>| !of_firm.has_personal && !of_firm.readings.contains(tokens);
-        let only_personal = read.iter().zip(0..u64::BITS).map(|(it, at)| u64::from(is_only_personal(it)) << at).sum();
+        self.only_personal = read.iter().zip(0..u64::BITS).map(|(it, at)| u64::from(is_only_personal(it)) << at).sum();
         of_firm.readings.into_iter().for_each(|tokens| add_new(&mut read, tokens));
-        let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
-        let number_keys = numbers.iter().flat_map(Number::query_keys).collect();
-        let readings: Vec<Reading> = read.into_iter().map(|tokens| Reading::new(tokens, tables)).collect();
-        let has_unattested = readings[..personal]
+        self.readings = read.into_iter().map(|tokens| Reading::new(tokens, tables)).collect();
+        let has_unattested = self.readings[..self.personal]
             .iter()
             .flat_map(|reading| &reading.words)
             .any(|word| word.kind == Kind::Single && word.asked.unattested);
@@ -103,30 +129,8 @@ impl PreparedQuery {
         let repaired = repair::repaired(name);
         let spelt = of_person.first().filter(|_| is_airline).or(repaired.as_ref());
         let letters = spelt.map_or(plain, |name| Plain::of(name, tables)).letters();
-        let originals = letters.map(|letters| Originals::of(letters, has_unattested));
-        let (enough, country_most) =
-            (scorer::enough(query.threshold, originals.is_some()), scorer::country_most(query));
-        let rarity = readings.first().map_or(0, |reading| rarity(&reading.tokens));
-        Self {
-            enough,
-            country_most,
-            birth_dates: Vec::from_iter(query.birth_date),
-            readings,
-            personal,
-            only_personal,
-            split,
-            namesakes: false,
-            is_graded: false,
-            countries: query.nationality.iter().map(keyed_country).collect(),
-            number_kinds: numbers::query_kinds(query, &numbers),
-            written,
-            originals,
-            rarity,
-            numbers,
-            number_keys,
-            other_numbers: Arc::default(),
-            particulars: None,
-        }
+        self.originals = letters.map(|letters| Originals::of(letters, has_unattested));
+        self.rarity = self.readings.first().map_or(0, |reading| rarity(&reading.tokens));
     }
 
     /// Also finds records with exactly this name and another birth date; see [`crate::score::grade`].
@@ -396,8 +400,8 @@ impl NameReader<'_> {
         let mut with_letters =
             |tokens| PreparedName { family: std::mem::take(&mut family), letters: plain.letters(), ..prepared(tokens) };
         names.extend(read.into_iter().map(&mut with_letters).filter(|name| !name.tokens.is_empty()));
-        let shortenings = if is_person { &[][..] } else { &[firm_name::abbreviation, firm_name::run_together] };
-        for letters in shortenings.iter().filter_map(|shorten| shorten(&name.full, tables)) {
+        let shortenings = if is_person { [None, None] } else { firm_name::shortenings(&name.full, tables) };
+        for letters in shortenings.into_iter().flatten() {
             names.push(PreparedName { is_abbreviation: true, ..prepared(vec![make(letters, Script::Latin, tables)]) });
         }
         if let Some(original) = &name.original {

@@ -53,7 +53,7 @@ pub struct Word {
     /// The ways to split it in two, as pairs of folded parts.
     pub parts: Forms,
     /// The words derived from any of its occurrences, alone or joined.
-    pub derived_words: Box<[usize]>,
+    pub derived_words: Vec<usize>,
 }
 
 /// One reading of a name, with the words that are looked up.
@@ -81,7 +81,7 @@ impl Reading {
             single.push(words.len());
             let asked = QueryWord::new(token.clone(), false, tables);
             let (counts, parts) = (token.carries || none_carries, parts(token));
-            let derived_words = Box::default();
+            let derived_words = Vec::new();
             words.push(Word { asked, kind: Kind::Single, from, len: 1, loss: 0, counts, parts, derived_words });
         }
         for from in 0..words.len() {
@@ -120,7 +120,7 @@ impl Word {
             loss: align::JOINED,
             counts: false,
             parts: Forms::default(),
-            derived_words: Box::default(),
+            derived_words: Vec::new(),
         }
     }
 

@@ -1,7 +1,8 @@
 //! Recognises a name that is only a form of address: `MRS`, `Herr Dr.`, `Sra.`. Matching does not use these lists.
 
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
+
+use rustc_hash::FxHashSet;
 
 use crate::normalise::tokens::plain;
 use crate::tables::frozen::Tables;
@@ -21,11 +22,10 @@ const FORMS: &str = "mstr master mx messrs mmes mses missus misses mrmrs mrmr mr
 const FILLERS: [&str; 16] =
     ["and", "or", "und", "et", "y", "e", "m", "a", "ra", "ssa", "ing", "med", "г", "tba", "tbd", "tbc"];
 
-static PLAIN_FORMS: LazyLock<BTreeSet<String>> = LazyLock::new(|| FORMS.split(' ').map(plain).collect());
+static PLAIN_FORMS: LazyLock<FxHashSet<String>> = LazyLock::new(|| FORMS.split(' ').map(plain).collect());
 
-/// Whether a name has a title, and no word that could be a person's name.
+/// Whether a name that is already [`plain`] has a title, and no word that could be a person's name.
 pub(crate) fn is_only_titles(name: &str, tables: &Tables) -> bool {
-    let name = plain(name);
     let mut words = name.split([' ', '.', '/', ',']).filter(|word| !word.is_empty() && !FILLERS.contains(word));
     let is_title = |word: &str| tables.is_dropped(word) || PLAIN_FORMS.contains(word);
     words.next().is_some_and(is_title) && words.all(is_title)

@@ -152,10 +152,11 @@ impl Token {
         let (folded, print, skeleton, sounds) = match script {
             Script::Latin => {
                 let folded = skeleton::fold(&text);
-                let consonants = skeleton::of_folded(&folded).into_boxed_str();
+                // Copying a short string is cheaper than shrinking it.
+                let consonants: Box<str> = skeleton::of_folded(&folded).as_str().into();
                 let confused = has_pair(&text, &[*b"rn", *b"cl", *b"vv"]);
                 let print = confused.then(|| skeleton::fold_ocr(&text).into_boxed_str());
-                (folded.into_boxed_str(), print, consonants, Hashes::of(&text))
+                (Box::<str>::from(folded.as_str()), print, consonants, Hashes::of(&text))
             }
             _ => (text.clone(), None, Box::default(), Hashes::default()),
         };
@@ -264,7 +265,7 @@ impl Plain {
             begins |= 1u128.checked_shl(row.len() as u32).unwrap_or(0);
             word.chars().for_each(|c| script::latin(c, &mut row));
         }
-        Letters::new(row.into_bytes().into(), begins)
+        Letters::new(row.as_bytes().into(), begins)
     }
 }
 
@@ -368,9 +369,9 @@ fn in_order(parts: Vec<Vec<Word>>, marked: &[String], tables: &Tables) -> (Vec<W
     (parts.into_iter().flatten().collect(), order)
 }
 
-/// Whether a name has no token.
+/// Whether a name that is already [`plain`] has no token.
 pub(crate) fn is_blank(name: &str) -> bool {
-    plain(name).bytes().all(|byte| matches!(byte, b' ' | b'.' | b'/' | b','))
+    name.bytes().all(|byte| matches!(byte, b' ' | b'.' | b'/' | b','))
 }
 
 /// A quick check. If `true`, [`piece`] certainly turns `word` into a single token whose text is `text`.
@@ -430,7 +431,7 @@ fn marked(name: &str, tables: &Tables) -> Vec<String> {
 
 /// The text in lower case, without diacritics, placeholders and invisible characters. Separators become spaces, except
 /// `.`, `/` and `,`, which later steps need.
-pub(super) fn plain(name: &str) -> String {
+pub(crate) fn plain(name: &str) -> String {
     let name = letters_by_case(name);
     if name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b',')) {
         return placeholders::without(name.to_ascii_lowercase());
@@ -565,7 +566,7 @@ fn letters_by_case(name: &str) -> Cow<'_, str> {
         b'I' if here > 0 && at(here - 1).is_ascii_lowercase() => {
             !(at(here + 1).is_ascii_lowercase() && BEFORE_CAPITAL.contains(&word(here)))
         }
-        b'I' => word(here).len() == 1 && at(here - 1).is_ascii_uppercase() && at(here + 1).is_ascii_lowercase(),
+        b'I' => at(here + 1).is_ascii_lowercase() && word(here).len() == 1 && at(here - 1).is_ascii_uppercase(),
         b'l' if here > 0 && at(here - 1).is_ascii_uppercase() && at(here + 1).is_ascii_uppercase() => {
             !(at(here + 2).is_ascii_lowercase() && matches!(word(here), "A" | "E"))
         }
@@ -701,7 +702,7 @@ mod tests {
             let read: Vec<String> = piece(&word, tables).into_iter().map(|token| token.text.into()).collect();
             prop_assert!(!is_read_as(&word, &text, tables) || read == [text.clone()], "{:?}", read);
             for name in [format!("{word}{rest}"), rest] {
-                prop_assert_eq!(is_blank(&name), piece(&name, tables).is_empty(), "{}", name);
+                prop_assert_eq!(is_blank(&plain(&name)), piece(&name, tables).is_empty(), "{}", name);
             }
         }
 

@@ -23,7 +23,7 @@ use model::screening::screen::{ONLY_A_PLACEHOLDER, ONLY_A_TITLE, Query};
 
 use crate::normalise::repair;
 use crate::normalise::titles::is_only_titles;
-use crate::normalise::tokens::is_blank;
+use crate::normalise::tokens::{is_blank, plain};
 use crate::query::prepared::repeated_word;
 use crate::query::travel_document::fill;
 use crate::score::grade::Issued;
@@ -207,16 +207,18 @@ impl Presented {
     fn check_name(&mut self, tables: &Tables) {
         let Some(name) = &self.main.query.name else { return };
         let repaired = repair::repaired(name);
-        if repair::is_garbled(repaired.as_ref().unwrap_or(name)) {
+        let meant = repaired.as_ref().unwrap_or(name);
+        let words = plain(meant);
+        if repair::is_garbled(meant) {
             self.checklist.fail("name", format!("{UNREADABLE}; send it as UTF-8, or type it again"));
         } else if repaired.is_some() {
             self.warnings
                 .push(Warning::new("name", "has a wrong encoding or escapes; the repaired name was screened too"));
-        } else if is_blank(name) {
+        } else if is_blank(&words) {
             self.checklist.fail("name", ONLY_A_PLACEHOLDER);
         }
         // It is still searched for, because a lookout may have no other name.
-        if is_only_titles(repaired.as_ref().unwrap_or(name), tables) {
+        if is_only_titles(&words, tables) {
             self.checklist.fail("name", ONLY_A_TITLE);
         }
     }
@@ -485,11 +487,12 @@ impl Presented {
         self.others.extend(others.map(|piece| query(Some(piece.to_string())).into()));
     }
 
+    /// Reads a zone. Its checks move from the returned scan to `document_checks`.
     fn zone(&mut self, text: &str, at: UnixMillis, tables: &Tables) -> Result<Option<Scan>, Invalid> {
         if text.is_empty() {
             return Ok(None);
         }
-        let scan = match mrz::scan(text, at) {
+        let mut scan = match mrz::scan(text, at) {
             Ok(scan) => scan,
             Err(error) if text.chars().count() > MRZ_CHARS_MAX => return Err(error),
             Err(error) => {
@@ -518,10 +521,15 @@ impl Presented {
         if self.main.query.document == zone.number && self.main.issued.countries.is_empty() {
             self.main.issued = zone_probe.issued.clone();
         }
-        let Query { birth_date, nationality, limit, .. } = zone_probe.query.clone();
-        let named = Query { birth_date, nationality, limit, ..Query::default() };
-        let other_name_queries =
-            mrz::further_names(text).into_iter().map(|name| Query { name: Some(name), ..named.clone() });
+        let Query { birth_date, nationality, limit, .. } = &zone_probe.query;
+        let named = |name: String| Query {
+            name: Some(name),
+            birth_date: *birth_date,
+            nationality: nationality.clone(),
+            limit: *limit,
+            ..Query::default()
+        };
+        let other_name_queries = mrz::further_names(text).into_iter().map(named);
         self.others.extend(other_name_queries.filter(|query| query.validate().is_ok()).map(Probe::from));
         // Typed fields take precedence, but what the zone says is screened too.
         if zone_probe != self.main && zone_probe.query.validate().is_ok() {
@@ -532,7 +540,7 @@ impl Presented {
             fields => self.checklist.fail("mrz", format!("could not verify {fields}; scan again or type the details")),
         }
         self.expired = zone.expired;
-        self.document_checks.clone_from(&zone.checks);
+        self.document_checks = std::mem::take(&mut scan.zone.checks);
         Ok(Some(scan))
     }
 
@@ -559,16 +567,14 @@ impl Presented {
             })
         };
         self.documents = self.probes().filter_map(shown).collect();
-        if let Some(first) = shown(&self.main) {
-            let of = |country: &String| ShownDocument { country: Some(country.clone()), ..first.clone() };
-            self.doubtful_documents.extend(self.main.issued.countries.iter().skip(1).map(of));
-        }
+        let of = |country: &String| Some(ShownDocument { country: Some(country.clone()), ..shown(&self.main)? });
+        self.doubtful_documents.extend(self.main.issued.countries.iter().skip(1).filter_map(of));
         let Some(Scan { zone, likely_numbers, unlikely_numbers, national_numbers }) = scan else { return };
         let countries = issuers(zone);
-        let probes = |numbers: &[String], kind, countries: &[String]| -> Vec<Probe> {
-            let issued = Issued { kind: Some(kind), countries: countries.to_vec() };
+        let probes = |numbers: &[String], kind: DocumentKind, countries: &[String]| -> Vec<Probe> {
+            let issued = || Issued { kind: Some(kind), countries: countries.to_vec() };
             let query = |number: &String| Query { document: Some(number.clone()), ..Query::default() };
-            numbers.iter().map(|number| Probe { issued: issued.clone(), ..query(number).into() }).collect()
+            numbers.iter().map(|number| Probe { issued: issued(), ..query(number).into() }).collect()
         };
         let (likely, unlikely) =
             (probes(likely_numbers, zone.kind, &countries), probes(unlikely_numbers, zone.kind, &countries));
@@ -583,7 +589,8 @@ impl Presented {
             let (country, kind) = (Some(country), Some(TravelDocumentKind::Passport.to_string()));
             self.documents.push(ShownDocument { number, country, kind, ..ShownDocument::default() });
         }
-        self.others.extend([likely, unlikely, probes(national_numbers, DocumentKind::NationalId, &countries)].concat());
+        let national = probes(national_numbers, DocumentKind::NationalId, &countries);
+        self.others.extend(likely.into_iter().chain(unlikely).chain(national));
     }
 }
 

@@ -92,7 +92,8 @@ impl ScreeningQuery {
         visibility: Visibility,
         tables: &Tables,
     ) -> Self {
-        let (mut passes, mut searches) = (rules.policies.passes(&rules.purpose, caller_threshold), Vec::new());
+        let mut passes = rules.policies.passes(&rules.purpose, caller_threshold);
+        let mut searches = Vec::with_capacity(passes.len() * (1 + others.len()));
         if caller_threshold.is_none() {
             passes.iter_mut().for_each(|pass| pass.threshold = pass.threshold.min(threshold_of_exact(pass.weighing)));
         }

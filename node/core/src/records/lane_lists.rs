@@ -9,13 +9,12 @@ use model::records::case::Day;
 use model::records::labels::Labels;
 use model::records::record::{Dataset, StoredRecord};
 use model::storage::pointers::{Pointed, Sight};
-use model::storage::tables::TOKENS;
 use model::storage::view::Timed;
 use model::storage::{Recent, Result};
 use raft::machine::State;
 use serde::{Deserialize, Serialize};
 
-use crate::records::lane_queries::{documents_in, is_active_document};
+use crate::records::lane_queries::{documents_in, documents_with_any, ids_with};
 use crate::records::{CROSSINGS, DATASET};
 use crate::runtime::queries::queries;
 
@@ -194,18 +193,8 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
 
 /// The records of a list of [`List::papers`].
 pub(crate) fn papers_in(state: State<'_>, list: &List) -> Result<Vec<StoredRecord>> {
-    let mut found = Vec::new();
-    let Some((first, others)) = list.tokens.split_first() else { return Ok(found) };
-    for (dataset, id) in state.with_token(*first, list.limit)?.into_iter().filter(|(dataset, _)| *dataset == DATASET) {
-        let mut has_other = others.is_empty();
-        for token in others {
-            has_other = has_other || TOKENS.get(state.0, &(*token, dataset, id))?.is_some();
-        }
-        if has_other {
-            found.extend(state.record(dataset, id)?.filter(is_active_document));
-        }
-    }
-    Ok(found)
+    let Some((first, others)) = list.tokens.split_first() else { return Ok(Vec::new()) };
+    documents_with_any(state, &ids_with(state, *first, list.limit)?, others)
 }
 
 /// The first I-94s of a list. A traveller's other cases have the same tokens, and are skipped without being read.

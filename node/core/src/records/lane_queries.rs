@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use model::audit::found_by::FoundBy;
 use model::audit::leaf::StoredLeaf;
-use model::base::ids::Token;
+use model::base::ids::{RecordId, Token};
 use model::base::limits::PAGE_MAX;
 use model::cluster::island::Episode;
 use model::records::record::{RecordKind, RecordState, StoredRecord};
-use model::storage::tables::{LEAVES, UNDELIVERED};
+use model::storage::tables::{LEAVES, TOKENS, UNDELIVERED};
 use model::storage::{Recent, Result};
 use raft::group::Group;
 use raft::machine::State;
@@ -36,9 +36,26 @@ pub(crate) fn is_active_document(record: &StoredRecord) -> bool {
 
 /// The active documents with a number. Lookouts and subject records have the same tokens.
 pub(crate) fn documents_in(state: State<'_>, number: Token) -> Result<Vec<StoredRecord>> {
+    documents_with_any(state, &ids_with(state, number, usize::MAX)?, &[])
+}
+
+/// Among the first `limit` records with a token, those of the dataset that holds documents.
+pub(crate) fn ids_with(state: State<'_>, token: Token, limit: usize) -> Result<Vec<RecordId>> {
+    let all = state.with_token(token, limit)?.into_iter();
+    Ok(all.filter(|(dataset, _)| *dataset == DATASET).map(|(_, id)| id).collect())
+}
+
+/// The active documents among some records. If `tokens` are given, a document must have one of them.
+pub(crate) fn documents_with_any(state: State<'_>, ids: &[RecordId], tokens: &[Token]) -> Result<Vec<StoredRecord>> {
     let mut found = Vec::new();
-    for (_, id) in state.with_token(number, usize::MAX)?.into_iter().filter(|(dataset, _)| *dataset == DATASET) {
-        found.extend(state.record(DATASET, id)?.filter(is_active_document));
+    for id in ids {
+        let mut has_token = tokens.is_empty();
+        for token in tokens {
+            has_token = has_token || TOKENS.get(state.0, &(*token, DATASET, *id))?.is_some();
+        }
+        if has_token {
+            found.extend(state.record(DATASET, *id)?.filter(is_active_document));
+        }
     }
     Ok(found)
 }

@@ -83,6 +83,34 @@ fn a_revoked_visa_refers_its_holder_everywhere_and_one_person_cannot_end_that() 
     assert_eq!(ann.latest_reasons(arjun), json!(["visa-revoked"]));
 }
 
+#[test]
+fn a_lane_finds_the_same_papers_whichever_recorded_document_is_shown() {
+    let cluster = Cluster::start();
+    let ann = User::of(&cluster, "ann", "CBP");
+    let passport = json!({"kind": "passport", "number": "Z1234567", "country": "IND", "names": ["Arjun Mehta"],
+        "birth_date": "1981-06-14"});
+    ann.call("Documents/Create", json!({"document": passport}));
+    let await_revoked = |shown: &[&str], is_revoked: bool| {
+        for document in shown {
+            let arjun =
+                json!({"name": "Arjun Mehta", "birth_date": "1981-06-14", "nationality": "IND", "document": document});
+            eventually(|| {
+                let answer = ann.at_the_lane(&arjun);
+                let is_on_record = answer["travellers"][0]["document"]["id"].as_str().is_some_and(|it| !it.is_empty());
+                (is_on_record != document.is_empty() && has_reason(&answer, "visa-revoked") == is_revoked).then_some(())
+            });
+        }
+    };
+    await_revoked(&["", "Z1234567:IND"], false);
+
+    ann.feed_papers("visas", &[us_visa("R7730999", "Arjun Mehta", "2019-04-14", "revoked")]);
+    await_revoked(&["", "Z1234567:IND"], true);
+
+    // The later visa ends the referral only if the search by holder finds it, also when it is the document shown.
+    ann.feed_papers("visas", &[us_visa("R8840111", "Arjun Mehta", "2021-02-03", "valid")]);
+    await_revoked(&["", "Z1234567:IND", "R8840111:USA"], false);
+}
+
 /// Changes a bit of a record's ciphertext on every node, so that it cannot be decrypted.
 fn damage(cluster: &Cluster, dataset: Dataset, id: &Value) {
     let id: RecordId = id.as_str().unwrap().parse().unwrap();

@@ -20,13 +20,13 @@ use model::screening::stays::VisaState;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::groups::Groups;
+use raft::machine::State;
 use raft::routing::Routing;
 
 pub use self::papers::{FoundPaper, Papers, holders_of};
 use crate::cluster::scale::Replicas;
 use crate::gate::cut::Visibility;
 use crate::gate::{Admitted, Gate};
-use crate::records::lane_lists::{List, papers_in};
 use crate::records::lane_queries::{ByNumber, PartyRows, documents_in, is_active_document};
 use crate::records::store::RecordStore;
 use crate::records::{DATASET, Records};
@@ -56,7 +56,7 @@ pub struct IssuerRecords {
     pub(super) groups: Vec<(GroupId, SlotSet)>,
     /// The documents by number, with an entry for each number that was asked for.
     pub(super) by_number: ByNumber,
-    /// The documents of each [`List::papers`] that was asked for, keyed by that list's tokens.
+    /// The documents of each list of papers that was asked for, keyed by that list's tokens.
     pub(super) by_list: BTreeMap<Vec<Token>, Vec<StoredRecord>>,
     /// Whether a document that was stored in the last few seconds may be missing. If that document is reported lost,
     /// stolen or revoked, this node's watch set has it anyway.
@@ -87,6 +87,16 @@ pub(crate) struct LocalDocuments {
 pub(super) struct Earlier<'a> {
     pub fresh: Option<&'a Fresh>,
     pub read: &'a [LocalDocuments],
+}
+
+/// What a lookup reads.
+struct Sought<'a> {
+    /// A token that all of the documents have.
+    token: Token,
+    /// The documents that other nodes returned. None if they were not asked for these.
+    remote: Option<&'a Vec<StoredRecord>>,
+    /// Reads the documents from this node's copy of a group.
+    from_copy: &'a dyn Fn(State<'_>) -> model::storage::Result<Vec<StoredRecord>>,
 }
 
 /// The documents with one number.
@@ -186,14 +196,16 @@ impl DocumentLookup {
         for shown in documents {
             let Some(token) = self.document_number_token(&shown.number) else { continue };
             let routing = self.shards.routing()?;
-            let mut known =
-                self.documents_with(token, None, &routing, None, &IssuerRecords::new(), Earlier::default())?;
+            let mut known = self.with_number(token, &routing, None, &IssuerRecords::new(), Earlier::default())?;
             read.push(LocalDocuments { number: shown.number.clone(), token, routing, records: known.records.clone() });
             // Ignore valid documents, which a mirror lacks, so that a replica and a mirror give the same answer (the
             // invariant SameAnswer).
             if self.groups.layout()?.is_some() {
                 let is_valid = |document: TravelDocument| document.status == DocumentStatus::Valid;
                 known.records.retain(|record| !self.records.decrypt_as::<TravelDocument>(record).is_ok_and(is_valid));
+            }
+            if known.records.is_empty() && known.silent.is_none() {
+                continue;
             }
             let standing = self.standing_for(admitted, shown, &known)?;
             if is_reported(&standing) {
@@ -293,15 +305,27 @@ impl DocumentLookup {
     ) -> Result<Documents, ApiError> {
         let token = earlier.read.iter().find(|it| it.number == number).map(|it| it.token);
         let Some(token) = token.or_else(|| self.document_number_token(number)) else { return Ok(Documents::default()) };
-        self.documents_with(token, None, &self.shards.routing()?, fresh_for, fetched, earlier)
+        self.with_number(token, &self.shards.routing()?, fresh_for, fetched, earlier)
     }
 
-    /// The documents indexed under a number's `token`. If `list` is given, the documents of that list instead; `token`
-    /// is then its first token.
-    fn documents_with(
+    /// The documents indexed under a number's `token`.
+    fn with_number(
         &self,
         token: Token,
-        list: Option<&List>,
+        routing: &Arc<Routing>,
+        fresh_for: Option<&Admitted>,
+        fetched: &IssuerRecords,
+        earlier: Earlier<'_>,
+    ) -> Result<Documents, ApiError> {
+        let from_copy = |state: State<'_>| documents_in(state, token);
+        let sought = Sought { token, remote: fetched.by_number.get(&token), from_copy: &from_copy };
+        self.documents_with(sought, routing, fresh_for, fetched, earlier)
+    }
+
+    /// The documents that are sought, from this node's copies and from what was fetched.
+    fn documents_with(
+        &self,
+        Sought { token, remote, from_copy }: Sought<'_>,
         routing: &Arc<Routing>,
         fresh_for: Option<&Admitted>,
         fetched: &IssuerRecords,
@@ -312,7 +336,6 @@ impl DocumentLookup {
         let doubted = self.replicas.doubted(routing).filter(|(doubt, _)| *doubt > Doubt::IndexDiffers);
         let whole = routing.whole().and_then(|()| doubted.map_or(Ok(()), |(_, replica)| replica.require_trusted()));
         let mut known = Documents { silent: whole.err().map(Into::into), ..Documents::default() };
-        let remote = list.map_or_else(|| fetched.by_number.get(&token), |list| fetched.by_list.get(&list.tokens));
         for share in routing.shares() {
             let (group, slots) = (share.group(), share.slots());
             let remote = remote.filter(|_| fetched.groups.iter().any(|(id, of)| *id == share.id() && *of == slots));
@@ -325,10 +348,7 @@ impl DocumentLookup {
                     Ok(read.records.iter().filter(|it| slots.contains(it.header.id.slot())).cloned().collect())
                 }
                 None if share.lacks_token(token) => Ok(Vec::new()),
-                None => share.read_watch(|state| match list {
-                    Some(list) => papers_in(state, list),
-                    None => documents_in(state, token),
-                }),
+                None => share.read_watch(from_copy),
             };
             match age.and_then(|_| local()) {
                 Ok(mut records) => {

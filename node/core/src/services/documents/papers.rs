@@ -1,10 +1,11 @@
 //! Finds a traveller's papers (visas, travel authorisations and waivers) without knowing their numbers (decisions 148
 //! and 149).
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
-use model::base::ids::GroupId;
+use model::base::ids::{GroupId, RecordId, Token};
 use model::base::time::UnixMillis;
 use model::cluster::feature::Feature;
 use model::records::case::Person;
@@ -14,11 +15,14 @@ use model::records::travel_document::paper::{Origin, Paper, is_application};
 use model::records::travel_document::{DocumentStatus, ShownDocument, TravelDocument, TravelDocumentKind};
 use model::screening::screen::Query;
 use model::screening::verdict::Flag;
+use proto::v1 as message;
+use raft::machine::State;
 use search::presented::Presented;
 
-use super::{DocumentLookup, Documents, Earlier, IssuerRecords};
+use super::{DocumentLookup, Documents, Earlier, IssuerRecords, Sought};
 use crate::gate::cut::Visibility;
-use crate::records::lane_lists::{LaneLists, List};
+use crate::records::lane_lists::{LaneLists, List, papers_in};
+use crate::records::lane_queries::{documents_with_any, ids_with};
 use crate::runtime::error::ApiError;
 use crate::services::shards::reach::is_up;
 
@@ -108,6 +112,20 @@ pub fn holders_of(presented: &Presented) -> Vec<Person> {
     all
 }
 
+/// Whether a document may be a paper, given whether it is a visa.
+fn may_be_paper(is_visa: bool, record: &StoredRecord) -> bool {
+    is_visa || is_application(&record.header)
+}
+
+impl Documents {
+    /// The record that `standing`, a status among these documents, was read from, if it cannot be a paper.
+    pub(crate) fn non_paper(&self, standing: &message::DocumentStanding) -> Option<RecordId> {
+        let id = Some(&standing.id).filter(|id| !id.is_empty())?.parse::<RecordId>().ok()?;
+        let record = self.records.iter().find(|it| it.header.id == id)?;
+        (!may_be_paper(standing.kind == TravelDocumentKind::Visa.code(), record)).then_some(id)
+    }
+}
+
 impl DocumentLookup {
     /// Whether every node finds papers by their holder, and can read their annex.
     pub fn finds_papers(&self) -> bool {
@@ -121,10 +139,12 @@ impl DocumentLookup {
             return Some(List::papers(vec![self.records.passport_token(&passport.number)], usize::MAX));
         }
         let mut tokens = vec![self.records.birth_token(holder.birth_date?.from)];
-        tokens.extend(
-            self.records.blocking_key_tokens(&Query { name: Some(holder.name.clone()), ..Query::default() }.likeness()),
-        );
+        tokens.extend(self.name_tokens(holder));
         (tokens.len() > 1).then(|| List::papers(tokens, usize::MAX))
+    }
+
+    fn name_tokens(&self, holder: &Person) -> Vec<Token> {
+        self.records.blocking_key_tokens(&Query { name: Some(holder.name.clone()), ..Query::default() }.likeness())
     }
 
     /// What [`Self::papers_of`] needs from the groups whose documents are not all on this node.
@@ -162,16 +182,39 @@ impl DocumentLookup {
     }
 
     fn listed(&self, list: &List, fetched: &IssuerRecords) -> Result<Documents, ApiError> {
-        self.documents_with(list.tokens[0], Some(list), &self.shards.routing()?, None, fetched, Earlier::default())
+        let from_copy = |state: State<'_>| papers_in(state, list);
+        let sought = Sought { token: list.tokens[0], remote: fetched.by_list.get(&list.tokens), from_copy: &from_copy };
+        self.documents_with(sought, &self.shards.routing()?, None, fetched, Earlier::default())
     }
 
-    /// A shortcut: if no document here has the holder's date of birth and none was fetched, the result will be empty,
-    /// so this returns a list for that date alone, without computing the tokens of the name.
-    fn empty_list(&self, holder: &Person, fetched: &IssuerRecords) -> Option<List> {
-        let born = holder.birth_date.filter(|_| holder.document.is_none())?;
-        let (token, routing) = (self.records.birth_token(born.from), self.shards.routing().ok()?);
-        let is_empty = fetched.by_list.is_empty() && routing.shares().all(|share| share.lacks_token(token));
-        is_empty.then(|| List::papers(vec![token], usize::MAX))
+    /// The documents of [`Self::holder_list`], or None if the holder has no list. It may leave out `non_papers`.
+    ///
+    /// If no list was fetched, the tokens of the name are computed only once another record has the date of birth.
+    fn holder_documents(
+        &self,
+        holder: &Person,
+        fetched: &IssuerRecords,
+        non_papers: &[RecordId],
+    ) -> Option<Result<Documents, ApiError>> {
+        let is_local_by_name = holder.document.is_none() && fetched.by_list.is_empty();
+        let Some(Ok(routing)) = is_local_by_name.then(|| self.shards.routing()) else {
+            return Some(self.listed(&self.holder_list(holder)?, fetched));
+        };
+        let token = self.records.birth_token(holder.birth_date?.from);
+        let name = LazyCell::new(|| self.name_tokens(holder));
+        let from_copy = |state: State<'_>| -> model::storage::Result<Vec<StoredRecord>> {
+            let mut ids = ids_with(state, token, usize::MAX)?;
+            ids.retain(|id| !non_papers.contains(id));
+            if ids.is_empty() || name.is_empty() {
+                return Ok(Vec::new());
+            }
+            documents_with_any(state, &ids, name.as_slice())
+        };
+        let sought = Sought { token, remote: None, from_copy: &from_copy };
+        let known = self.documents_with(sought, &routing, None, fetched, Earlier::default());
+        // A name without tokens has no list, and so no gap. That is not worth finding out if no record has the date.
+        let has_gap = !known.as_ref().is_ok_and(|it| it.silent.is_none() && it.unchecked.is_none());
+        (!has_gap || routing.shares().all(|share| share.lacks_token(token)) || !name.is_empty()).then_some(known)
     }
 
     fn has_reports(&self) -> bool {
@@ -182,20 +225,37 @@ impl DocumentLookup {
     /// The papers of a traveller with these identities (see [`holders_of`]), from this node's copies and from what was
     /// fetched. It asks no other node. The accompanying search has checked that the copies are fresh.
     pub fn papers_of(&self, visibility: &Visibility, holders: &[Person], fetched: &IssuerRecords) -> Papers {
-        let mut papers = self.find_papers(visibility, holders, fetched);
+        self.papers_without(visibility, holders, fetched, &[])
+    }
+
+    /// Like [`Self::papers_of`]. `non_papers` are records that this request has read from this node's copies and found
+    /// to be other documents, so that they need not be read again.
+    pub(crate) fn papers_without(
+        &self,
+        visibility: &Visibility,
+        holders: &[Person],
+        fetched: &IssuerRecords,
+        non_papers: &[RecordId],
+    ) -> Papers {
+        let mut papers = self.find_papers(visibility, holders, fetched, non_papers);
         papers.has_reports = papers.has_gap && self.has_reports();
         papers
     }
 
-    fn find_papers(&self, visibility: &Visibility, holders: &[Person], fetched: &IssuerRecords) -> Papers {
+    fn find_papers(
+        &self,
+        visibility: &Visibility,
+        holders: &[Person],
+        fetched: &IssuerRecords,
+        non_papers: &[RecordId],
+    ) -> Papers {
         let mut papers = Papers::default();
         if !self.finds_papers() {
             return Papers { has_gap: true, ..papers };
         }
         let mut seen = BTreeSet::new();
         for holder in holders {
-            let Some(list) = self.empty_list(holder, fetched).or_else(|| self.holder_list(holder)) else { continue };
-            let known = self.listed(&list, fetched);
+            let Some(known) = self.holder_documents(holder, fetched, non_papers) else { continue };
             papers.has_unreadable |= known.as_ref().is_err_and(ApiError::is_storage_failure);
             let known = known.unwrap_or_else(|error| Documents { silent: Some(error), ..Documents::default() });
             papers.lacks_reports |= known.silent.is_some();
@@ -220,7 +280,7 @@ impl DocumentLookup {
         record: StoredRecord,
     ) -> Result<Option<FoundPaper>, ApiError> {
         let Some(held) = self.document_held(visibility, &|_| false, record.clone())? else { return Ok(None) };
-        if held.document.kind != TravelDocumentKind::Visa && !is_application(&record.header) {
+        if !may_be_paper(held.document.kind == TravelDocumentKind::Visa, &record) {
             return Ok(None);
         }
         let paper: Paper = self.records.decrypt_as(&record)?;
@@ -236,7 +296,7 @@ impl DocumentLookup {
     /// Whether this node's copies show a revocation or denial that no paper here supersedes, or cannot rule one out
     /// because a record or a group cannot be read. Another node may still have a later visa that supersedes it.
     pub(crate) fn may_be_barred(&self, visibility: &Visibility, presented: &Presented, now: UnixMillis) -> bool {
-        let papers = self.find_papers(visibility, &holders_of(presented), &IssuerRecords::new());
+        let papers = self.find_papers(visibility, &holders_of(presented), &IssuerRecords::new(), &[]);
         // Not `has_gap`, which a healthy mirror has too.
         papers.lacks_reports || papers.barring(now).is_some()
     }

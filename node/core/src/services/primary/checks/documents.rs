@@ -50,20 +50,28 @@ pub(crate) struct QueryDocuments {
     pub fetched: Fetched,
 }
 
+/// The status of a traveller's document.
+struct Status {
+    standing: message::DocumentStanding,
+    /// The document's record, if it was read on this node and cannot be a paper.
+    non_paper: Option<RecordId>,
+}
+
 #[tonic::async_trait]
 impl Check for DocumentCheck {
     async fn run(&self, inspection: &Inspection<'_>, _earlier: &Report) -> Vec<(u16, Finding)> {
         let &Inspection { admitted, stage, party, round, .. } = inspection;
         let count = if matches!(stage, Stage::Recheck) { party.travellers.len() } else { usize::MAX };
-        let mut findings = Vec::new();
+        let mut findings = Vec::with_capacity(2 * party.travellers.len());
         for (query, member) in party.all().take(count).enumerate() {
             let position = party.whom(query);
             match self.document_status(admitted, round, &member.presented, &[]) {
-                Ok(Some(standing)) => {
+                Ok(Some(Status { standing, non_paper })) => {
                     if is_unchecked(&standing) {
                         findings.push((position, Finding::Unchecked(Gap::IssuerRecord)));
                     }
                     findings.push((position, Finding::Document(standing)));
+                    findings.extend(non_paper.map(|id| (position, Finding::NonPaper(id))));
                 }
                 Ok(None) => {}
                 Err(error) => {
@@ -154,8 +162,8 @@ impl DocumentCheck {
         read: &[LocalDocuments],
     ) -> Option<message::DocumentStanding> {
         let each = input.by_document().into_iter().map(|presented| {
-            let standing = self.document_status(admitted, round, presented, read).ok().flatten();
-            let mut standing = standing.filter(|it| !is_unchecked(it))?;
+            let status = self.document_status(admitted, round, presented, read).ok().flatten();
+            let mut standing = status.filter(|it| !is_unchecked(&it.standing))?.standing;
             if standing.holder_differs && !is_reported(&standing) {
                 standing.holder_differs = !self.may_hold(admitted, round, presented, &input.alternatives);
             }
@@ -194,24 +202,27 @@ impl DocumentCheck {
         round: &Round,
         presented: &Presented,
         read: &[LocalDocuments],
-    ) -> Result<Option<message::DocumentStanding>, ApiError> {
+    ) -> Result<Option<Status>, ApiError> {
         let Some((shown, others)) = presented.documents.split_first() else { return Ok(None) };
         let earlier = Earlier { fresh: round.reach.fresh.as_ref(), read };
         let known = self.lookup.known_documents_after(&shown.number, Some(admitted), &round.documents, earlier)?;
         let known = if round.reach.may_defer { known } else { known.strict() };
         let mut standing = self.lookup.standing_for(admitted, shown, &known)?;
+        // Another node may have returned an older version than this node's copy has.
+        let non_paper = known.non_paper(&standing).filter(|_| round.documents.groups.is_empty());
         if is_reported(&standing) {
-            return Ok(Some(standing));
+            return Ok(Some(Status { standing, non_paper }));
         }
         let are_unreported = others.iter().all(|other| read.iter().any(|it| it.number == other.number));
         if !are_unreported && let Some(reported) = self.lookup.first_reported(admitted, others)? {
-            return Ok(Some(reported));
+            return Ok(Some(Status { standing: reported, non_paper }));
         }
         // A problem that was found is returned even if a group was not read. Otherwise that gap makes the status
         // `unchecked`.
         if known.unchecked.is_some() && of_document(0, &standing.state, standing.holder_differs).is_empty() {
             standing = unchecked_standing();
         }
-        Ok(self.lookup.first_reported(admitted, &presented.doubtful_documents)?.is_none().then_some(standing))
+        let may_be_misread = self.lookup.first_reported(admitted, &presented.doubtful_documents)?.is_some();
+        Ok((!may_be_misread).then_some(Status { standing, non_paper }))
     }
 }

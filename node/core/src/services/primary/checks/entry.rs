@@ -27,7 +27,7 @@ impl Check for EntryCheck {
             // answer.
             Stage::Recheck => return Vec::new(),
         };
-        let mut findings = Vec::new();
+        let mut findings = Vec::with_capacity(2 * party.travellers.len());
         for ((position, input), found) in (1_u16..).zip(&party.travellers).zip(&earlier.members) {
             let (presented, standing) = (&input.presented, found.standing.as_ref());
             let mut documents = documents_of(presented, standing);

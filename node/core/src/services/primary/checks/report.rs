@@ -27,6 +27,8 @@ pub enum Finding {
     Hits(Vec<Hit>),
     /// The document's status. A traveller who shows a document is not clear without this finding.
     Document(message::DocumentStanding),
+    /// A record that is neither a visa nor an application, so that the search for papers need not read it again.
+    NonPaper(RecordId),
     Scans {
         chip: Option<message::ChipCheck>,
         seals: Vec<message::SealCheck>,
@@ -92,6 +94,8 @@ pub struct Report {
     pub gaps: Vec<Gap>,
     pub shown: Fetched,
     pub partners: PartnerFindings,
+    /// See [`Finding::NonPaper`].
+    pub non_papers: Vec<RecordId>,
 }
 
 impl Report {
@@ -114,6 +118,7 @@ impl Report {
             Finding::Shown(record) => self.shown.extend([(record.header.id, Some(*record))]),
             Finding::Hits(hits) => self.member(position).hits = hits,
             Finding::Document(standing) => self.member(position).standing = Some(standing),
+            Finding::NonPaper(id) => self.non_papers.push(id),
             Finding::Scans { chip, seals } => {
                 let evidence = &mut self.member(position).evidence;
                 (evidence.chip, evidence.seals) = (chip, seals);

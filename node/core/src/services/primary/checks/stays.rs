@@ -18,12 +18,12 @@ pub struct StayCheck {
 #[tonic::async_trait]
 impl Check for StayCheck {
     async fn run(&self, inspection: &Inspection<'_>, earlier: &Report) -> Vec<(u16, Finding)> {
-        let mut findings = Vec::new();
         let &Inspection { admitted, party, round, .. } = inspection;
-        let mut papers = Vec::new();
+        let mut findings = Vec::with_capacity(2 * party.travellers.len());
+        let (lookup, mut papers) = (&self.stays.documents, Vec::new());
         for input in &party.travellers {
             let holders = holders_of(&input.presented);
-            papers.push(self.stays.documents.papers_of(&admitted.visibility, &holders, &round.documents));
+            papers.push(lookup.papers_without(&admitted.visibility, &holders, &round.documents, &earlier.non_papers));
         }
         let mut all = self.each_traveller(inspection, earlier, &papers).await;
         // If a document could not be checked, the party already cannot be cleared, so `StayUnchecked` is not added for

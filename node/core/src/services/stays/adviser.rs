@@ -14,13 +14,13 @@ use model::screening::entry::{
     self, Assessment, Basis, Coverage, Document, EntryRules, Gap, Lack, Limit, Notice, Outcome, PaperKind, PaperStatus,
     Support, Traveller, assess,
 };
-use model::screening::stays::{Allowance, Terms};
+use model::screening::stays::Allowance;
 use model::screening::verdict::Flag;
 use model::storage::tables::PAPER_DATA;
 use search::presented::Presented;
 
-use super::StayReader;
 use super::facts::{History, KnownPaper, documents_of};
+use super::{Classes, StayReader};
 use crate::gate::Admitted;
 use crate::records::paper_data;
 use crate::runtime::decoded::Decoded;
@@ -123,7 +123,8 @@ impl EntryAdviser {
             return Ok(None);
         }
         let Some(rules) = self.rules_for(admitted)? else { return Ok(None) };
-        let (data, terms) = (self.data()?, self.stays.terms()?);
+        let (data, classes) = (self.data()?, self.stays.classes()?);
+        let terms = &*classes.terms;
         let day = match day {
             Some(day) => day,
             None => self.stays.case_reader.port_zones()?.day(&admitted.caller.port, admitted.at),
@@ -148,9 +149,9 @@ impl EntryAdviser {
             authorisations: of_kind(PaperKind::Authorisation),
             stay: history.and_then(|it| it.stay.clone()),
             stays_unread: history.is_none_or(|it| it.has_gap),
-            allowances: allowances(&terms, day, history),
+            allowances: allowances(&classes, day, history),
         };
-        let mut assessment = assess(&rules, &terms, &traveller);
+        let mut assessment = assess(&rules, terms, &traveller);
         let shown = history.and_then(|it| it.visa.clone()).filter(|it| it.paper.status == PaperStatus::Revoked);
         let barring = shown.or_else(|| papers.barring(admitted.at).and_then(KnownPaper::found));
         let named = match &barring {
@@ -221,12 +222,12 @@ fn known_papers(papers: &Papers, history: Option<&History>, is_told: bool) -> Ve
 
 /// One allowance for each stay limit. If no stays were read, no day counts as used, and the verdict's line says that
 /// they were not checked.
-fn allowances(terms: &Terms, today: Day, history: Option<&History>) -> Vec<Allowance> {
+fn allowances(classes: &Classes, today: Day, history: Option<&History>) -> Vec<Allowance> {
     if let Some(history) = history.filter(|it| !it.allowances.is_empty()) {
         return history.allowances.clone();
     }
     let is_exact = history.is_none_or(|it| !it.has_gap);
-    terms.limits().into_iter().map(|limit| Allowance { limit, today, used: 0, left: limit.days, is_exact }).collect()
+    classes.limits.iter().map(|&limit| Allowance { limit, today, used: 0, left: limit.days, is_exact }).collect()
 }
 
 /// Withholds the numbers of hidden papers, and returns the paper that the line names.

@@ -9,6 +9,7 @@ mod pages;
 mod travels;
 mod visas;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::access::reference::{TableName, built_in};
@@ -16,6 +17,7 @@ use model::base::ids::GroupId;
 use model::records::admission::Home;
 use model::records::case::Person;
 use model::records::crossing::{DocumentUsed, is_enhanced};
+use model::records::stay_limit::StayLimit;
 use model::screening::stays::Terms;
 use model::storage::tables::REFERENCE;
 use raft::groups::Groups;
@@ -41,6 +43,13 @@ use crate::services::documents::DocumentLookup;
 use crate::services::pointers::Pointers;
 use crate::services::shards::Shards;
 
+/// The classes of admission.
+pub(crate) struct Classes {
+    terms: Arc<Terms>,
+    /// [`Terms::limits`], which visits every class.
+    limits: BTreeSet<StayLimit>,
+}
+
 /// Reads a traveller's visa, I-94s and crossings with the visibility of the caller.
 pub struct StayReader {
     pub(crate) groups: Groups,
@@ -51,7 +60,7 @@ pub struct StayReader {
     pub(crate) case_reader: Arc<CaseReader>,
     pub(crate) pointers: Arc<Pointers>,
     pub(crate) work: Work,
-    pub(crate) terms: Decoded<Terms>,
+    pub(crate) terms: Decoded<Classes>,
     pub(crate) visas: RecentVisas,
 }
 
@@ -64,10 +73,15 @@ impl StayReader {
 
     /// The classes of admission, from this node's copy of the directory.
     pub(crate) fn terms(&self) -> Result<Arc<Terms>, ApiError> {
+        Ok(self.classes()?.terms.clone())
+    }
+
+    fn classes(&self) -> Result<Arc<Classes>, ApiError> {
         let (directory, name) = (self.groups.get(GroupId::Directory)?, TableName::ClassesOfAdmission);
         Ok(self.terms.read(directory, &REFERENCE.key(&name), |state| {
             let table = state.table(name)?.unwrap_or_else(|| built_in(name));
-            Ok(Terms::new(table.entries.iter().map(|it| (it.code.as_str(), &it.fields))))
+            let terms = Terms::new(table.entries.iter().map(|it| (it.code.as_str(), &it.fields)));
+            Ok(Classes { limits: terms.limits(), terms: Arc::new(terms) })
         })?)
     }
 }

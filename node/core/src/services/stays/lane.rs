@@ -205,7 +205,8 @@ impl StayReader {
         if traveller.visa().is_some() {
             return None;
         }
-        if self.is_citizen(traveller.presented) {
+        // I-94s are requested only for a traveller who is not a citizen.
+        if traveller.rows.i94s.is_none() && self.is_citizen(traveller.presented) {
             return Some(TravellerStay::default());
         }
         if traveller.rows.i94s.as_ref().is_some_and(|it| *it != Listed::default()) {

@@ -187,7 +187,7 @@ impl ChipCheck {
     /// Whether a chip or seal referred the traveller of an earlier crossing. If the examination cannot be read, that holds
     /// for everyone in a party that was referred.
     pub(super) async fn was_forged(&self, admitted: &Admitted, crossing: &Crossing) -> bool {
-        if self.mark_of(crossing.encounter) != Some(Mark::Referred) {
+        if self.marked(crossing.encounter, Mark::Referred) != crossing.encounter {
             return false;
         }
         let Some(examined) = Box::pin(self.examination(admitted, crossing.encounter)).await else { return true };

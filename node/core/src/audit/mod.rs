@@ -18,6 +18,7 @@ pub(crate) mod spread;
 #[doc(hidden)]
 pub mod started;
 mod witness;
+mod zones;
 
 pub use crate::runtime::steps::{Step, Steps};
 pub(crate) use home::is_in_reach;
@@ -25,3 +26,4 @@ pub(crate) use pipeline::AuditDestination;
 pub use pipeline::{AuditError, AuditMetrics, Pipeline, Receipt, digest_of};
 pub use publish::{PublishMetrics, Publisher, Witnesses};
 pub use released::{Answer, NoRecordData, Released, Unreleased};
+pub(crate) use zones::ReadZone;

@@ -28,6 +28,9 @@ pub use crate::runtime::error::AuditError;
 use crate::runtime::nonces::Nonces;
 use crate::runtime::steps::{Step, Steps};
 
+/// Most encoded answers fit, so their buffer never grows.
+const ANSWER_CAPACITY: usize = 2_048;
+
 /// Identifies a stored event by its leaf hash or its position in an island's chain. Opaque and of fixed length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Receipt(pub Hash);
@@ -61,6 +64,16 @@ pub enum AuditDestination<'a> {
     /// The quorum, and also the spools if the quorum takes longer than this duration and the port may enter island
     /// mode. This covers queries in flight when a link fails, and links that work in one direction only.
     Either(&'a Island, &'a PortId, Duration),
+}
+
+impl AuditDestination<'_> {
+    /// The header of an event that is sent here.
+    fn header(self, mut header: EventHeader) -> EventHeader {
+        if matches!(self, Self::Spools(_)) {
+            header.released_by = ReleasedBy::Spool.number();
+        }
+        header
+    }
 }
 
 /// Metrics of the pipeline.
@@ -118,7 +131,17 @@ impl Pipeline {
 
     /// Encrypts a payload into an event.
     pub fn draft(&self, header: EventHeader, payload: &EventPayload) -> Result<EventDraft, AuditError> {
-        let encrypted = self.keys.seal_event(header.id, &payload.to_cbor());
+        self.draft_encoded(header, &payload.to_cbor(), payload)
+    }
+
+    /// Encrypts `cbor` into an event, and takes its tokens from `payload`.
+    fn draft_encoded(
+        &self,
+        header: EventHeader,
+        cbor: &[u8],
+        payload: &EventPayload,
+    ) -> Result<EventDraft, AuditError> {
+        let encrypted = self.keys.seal_event(header.id, cbor);
         let ring = self.keys.ring();
         let subjects = subjects(payload, UnixMillis(header.at_ms));
         let entries = ways(header.id, payload);
@@ -139,13 +162,14 @@ impl Pipeline {
     pub async fn keep(
         &self,
         destination: AuditDestination<'_>,
-        mut header: EventHeader,
+        header: EventHeader,
         payload: &EventPayload,
     ) -> Result<Kept, AuditError> {
-        if matches!(destination, AuditDestination::Spools(_)) {
-            header.released_by = ReleasedBy::Spool.number();
-        }
-        let draft = self.draft(header, payload)?;
+        let draft = self.draft(destination.header(header), payload)?;
+        self.store(destination, draft).await
+    }
+
+    async fn store(&self, destination: AuditDestination<'_>, draft: EventDraft) -> Result<Kept, AuditError> {
         // The rare paths are boxed, so that every request's future stays small.
         match destination {
             AuditDestination::Quorum => self.by_quorum(draft).await,
@@ -180,30 +204,40 @@ impl Pipeline {
     pub async fn release<T: Answer>(
         &self,
         destination: AuditDestination<'_>,
-        mut answer: Unreleased<T>,
+        answer: Unreleased<T>,
     ) -> Result<Released<T>, AuditError> {
+        let Unreleased { mut body, as_of, mut header, mut payload, zones } = answer;
         let nonce = self.nonces.draw();
-        answer.body.use_plain_wording();
-        let body = answer.body.encode_to_vec();
-        let digest = digest_of(nonce, &body);
+        body.use_plain_wording();
+        // `encode_to_vec` would first walk the whole answer to measure it.
+        let mut encoded: Vec<u8> = Vec::with_capacity(ANSWER_CAPACITY);
+        body.encode_raw(&mut encoded);
+        let digest = digest_of(nonce, &encoded);
         // Record the answer's size, except for a read of misuse findings: there it would tell every reader of the log
         // that findings exist.
-        if let Some(circumstances) = &mut answer.header.circumstances
-            && answer.header.kind != EventKind::FindingsRead.number()
+        if let Some(circumstances) = &mut header.circumstances
+            && header.kind != EventKind::FindingsRead.number()
         {
-            circumstances.bytes = body.len() as u64;
+            circumstances.bytes = encoded.len() as u64;
         }
-        answer.header.answer = Some(digest);
-        answer.encoded = Some(body);
-        answer.payload.nonce = Some(nonce);
+        header.answer = Some(digest);
+        payload.nonce = Some(nonce);
         if planted(KnownBug::AuditAfterRelease) {
-            let (pipeline, header, payload) = (self.clone(), answer.header.clone(), answer.payload.clone());
-            tokio::spawn(Box::pin(async move { pipeline.record(header, &payload).await }));
-            return Ok(answer.release(Kept { receipt: Receipt(digest), by: ReleasedBy::Quorum, group: FIRST }));
+            let pipeline = self.clone();
+            tokio::spawn(Box::pin(async move { pipeline.record(*header, &payload).await }));
+            let kept = Kept { receipt: Receipt(digest), by: ReleasedBy::Quorum, group: FIRST };
+            return Ok(Released::audited(body, encoded, as_of, kept));
         }
-        let kept = self.keep(destination, answer.header.clone(), &answer.payload).await?;
+        // Encode the payload before its zones are replaced, because the event keeps them as they were scanned.
+        let cbor = payload.to_cbor();
+        for zone in zones {
+            zone.substitute_in(&mut payload.terms);
+        }
+        let draft = self.draft_encoded(destination.header(*header), &cbor, &payload)?;
+        drop((cbor, payload));
+        let kept = self.store(destination, draft).await?;
         self.steps.reached(Step::Released);
-        Ok(answer.release(kept))
+        Ok(Released::audited(body, encoded, as_of, kept))
     }
 }
 

@@ -4,11 +4,13 @@ use model::audit::disclosure::Disclosure;
 use model::audit::event::{ChangeKind, EventHeader, EventPayload, ReleasedBy};
 use model::audit::groups::told;
 use model::audit::mentions::is_mention;
+use model::base::ids::to_hex;
 use model::command::Changed;
 use prost::Message;
 use proto::{metadata, v1};
 
 use super::pipeline::{Kept, Receipt};
+use super::zones::ReadZone;
 use crate::runtime::error::ApiError;
 
 /// An answer whose event is durable, or that holds no record data at all.
@@ -50,7 +52,7 @@ use crate::runtime::error::ApiError;
 /// ```
 #[derive(Debug)]
 pub struct Released<T>(
-    T,
+    Box<T>,
     /// The encoded answer, if it was already encoded to compute its digest.
     Option<Vec<u8>>,
 );
@@ -58,23 +60,28 @@ pub struct Released<T>(
 /// An answer that still waits for its event. Its log positions (`as_of`) are kept out of `body`, because the digest
 /// covers only what is the same on every replica.
 pub struct Unreleased<T> {
-    pub(super) body: T,
-    /// The bytes of `body` that were digested.
-    pub(super) encoded: Option<Vec<u8>>,
+    // The large parts are boxed, because every future that an answer passes through holds a copy of this.
+    pub(super) body: Box<T>,
     pub(super) as_of: Option<v1::AsOf>,
-    pub(super) header: EventHeader,
-    pub(super) payload: EventPayload,
+    pub(super) header: Box<EventHeader>,
+    pub(super) payload: Box<EventPayload>,
+    pub(super) zones: Vec<ReadZone>,
 }
 
 impl<T: Answer> Unreleased<T> {
     /// Pairs an answer with its audit event.
     pub fn new(body: T, as_of: Option<v1::AsOf>, header: EventHeader, payload: EventPayload) -> Self {
-        Self { body, encoded: None, as_of, header, payload }
+        Self { body: Box::new(body), as_of, header: Box::new(header), payload: Box::new(payload), zones: Vec::new() }
+    }
+
+    /// Adds the zones among the event's terms that have already been read.
+    pub(crate) fn with_zones(self, zones: Vec<ReadZone>) -> Self {
+        Self { zones, ..self }
     }
 
     /// The header and payload of the answer's audit event, for disclosure accounting.
     pub fn told(&self) -> (&EventHeader, &EventPayload) {
-        (&self.header, &self.payload)
+        (self.header.as_ref(), self.payload.as_ref())
     }
 
     /// Adds disclosure accounting entries to the answer's event (R25).
@@ -88,21 +95,25 @@ impl<T: Answer> Unreleased<T> {
         self.payload.terms.retain(|term| !is_mention(term));
         self
     }
+}
 
-    pub(super) fn release(mut self, Kept { receipt, by, group }: Kept) -> Released<T> {
-        let audit = v1::AuditRef { receipt: receipt.to_string(), released_by: by.to_string(), group: told(group) };
-        let as_of = self.as_of.map(|as_of| match by {
+impl<T: Answer> Released<T> {
+    /// An answer whose event is durable. `encoded` holds the bytes of `body` that were digested.
+    pub(super) fn audited(mut body: Box<T>, mut encoded: Vec<u8>, as_of: Option<v1::AsOf>, kept: Kept) -> Self {
+        let Kept { receipt, by, group } = kept;
+        let audit = v1::AuditRef { receipt: to_hex(&receipt.0), released_by: by.to_string(), group: told(group) };
+        let as_of = as_of.map(|as_of| match by {
             ReleasedBy::Spool => v1::AsOf { mode: metadata::ISLAND.into(), ..as_of },
             _ => v1::AsOf { mode: metadata::CONNECTED.into(), age_seconds: 0, ..as_of },
         });
         // Concatenated protobuf messages decode as one, so only the attached fields have to be encoded now.
-        let encoded = self.encoded.zip(T::empty()).map(|(mut encoded, mut attached)| {
+        let encoded = T::empty().map(|mut attached| {
             attached.attach(as_of.clone(), audit.clone());
-            encoded.extend_from_slice(&attached.encode_to_vec());
+            attached.encode_raw(&mut encoded);
             encoded
         });
-        self.body.attach(as_of, audit);
-        Released(self.body, encoded)
+        body.attach(as_of, audit);
+        Self(body, encoded)
     }
 }
 
@@ -181,7 +192,7 @@ impl NoRecordDataHere for v1::WorkState {}
 
 impl<T> Released<T> {
     fn of(body: T) -> Self {
-        Self(body, None)
+        Self(Box::new(body), None)
     }
 
     /// An answer about the cluster or its work, without record data.
@@ -199,13 +210,13 @@ impl<T> Released<T> {
 
     #[doc(hidden)]
     pub fn into_body(self) -> T {
-        self.0
+        *self.0
     }
 
     /// The bytes for the caller. `encode` is for an answer that has not been encoded yet.
     pub(crate) fn into_encoded(self, encode: impl FnOnce(T) -> Vec<u8>) -> Vec<u8> {
         let Self(body, encoded) = self;
-        encoded.unwrap_or_else(|| encode(body))
+        encoded.unwrap_or_else(|| encode(*body))
     }
 }
 
@@ -292,7 +303,7 @@ impl Released<v1::InspectResponse> {
     pub(super) fn relayed(encoded: Vec<u8>) -> Option<Self> {
         let body = v1::InspectResponse::decode(encoded.as_slice()).ok()?;
         let is_audited = body.audit.as_ref().is_some_and(|audit| audit.released_by == ReleasedBy::Quorum.code());
-        is_audited.then_some(Self(body, Some(encoded)))
+        is_audited.then_some(Self(Box::new(body), Some(encoded)))
     }
 }
 
@@ -315,7 +326,7 @@ impl Released<v1::BoardingUpdatesResponse> {
 impl Released<v1::ScreenResponse> {
     /// The same answer as a row of a batch.
     pub(crate) fn into_row(self, row: u64) -> Released<v1::BatchResponse> {
-        Released::of(v1::BatchResponse { row, answer: Some(self.0), ..Default::default() })
+        Released::of(v1::BatchResponse { row, answer: Some(*self.0), ..Default::default() })
     }
 }
 

@@ -154,7 +154,12 @@ impl Inspector {
         self.parties.remember(occasion, &request, EntryFacts::of_party(party, &report));
         self.record_findings(admitted, &report, &mut header, &mut payload);
         let mut shown = std::mem::take(&mut report.shown);
-        shown.extend(round.into_records());
+        let records = round.into_records();
+        if self.requests.reads_shown_records(admitted, &payload) {
+            shown.extend(records);
+        } else {
+            drop(records);
+        }
 
         let instructions = self.searcher.instructions(report.members.iter().flat_map(|member| &member.hits));
         let Answer { body, terms, local, flags, .. } =
@@ -168,7 +173,8 @@ impl Inspector {
         if let Some(verdict) = &body.verdict {
             self.advice.remember(admitted.request, verdict, body.travellers.iter().flat_map(|it| &it.verdict));
         }
-        let unreleased = Unreleased::new(body, Some(as_of), header, payload);
+        let zones = party.zones(&request, admitted.at);
+        let unreleased = Unreleased::new(body, Some(as_of), header, payload).with_zones(zones);
         let released = self.requests.release_with(admitted, unreleased, &shown).await?;
         self.checks.lookouts.after_release(admitted, &answered.hits);
         Ok(released)

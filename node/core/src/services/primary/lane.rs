@@ -12,6 +12,7 @@ use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
 
+use crate::audit::ReadZone;
 use crate::services::primary::scans::AlsoShown;
 use crate::services::requests::fields::given;
 use crate::services::search::input::QueryInput;
@@ -146,6 +147,15 @@ impl Party {
             zones.filter_map(|zone| mrz::read(zone, at).ok()?.sex).for_each(|sex| input.particulars.add_sex(sex));
         }
         self.also_shown = also_shown;
+    }
+
+    /// The zones that were read from `request` as of `at`. There are none if chips or visas may have added to them.
+    pub(super) fn zones(&self, request: &message::InspectRequest, at: UnixMillis) -> Vec<ReadZone> {
+        if !self.also_shown.is_empty() {
+            return Vec::new();
+        }
+        let each = request.travellers.iter().zip(&self.travellers);
+        each.filter_map(|(traveller, input)| ReadZone::of(traveller, &input.presented, at)).collect()
     }
 
     /// The position of the member that the query with this index, from 0, is about: a traveller's position from 1, or

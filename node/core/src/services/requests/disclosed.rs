@@ -24,23 +24,20 @@ impl Requests {
         (header, payload): (&EventHeader, &EventPayload),
         fetched: &Fetched,
     ) -> Result<Option<Disclosure>, ApiError> {
+        // Without authentication, which is allowed only on loopback, there is no recipient.
+        let Some(on) = admitted.authorised.as_ref().filter(|_| shows_records(payload)) else { return Ok(None) };
+        // The department's own reads of the accounting add no entries. Otherwise each page that is listed would make
+        // the list longer.
+        if header.kind() == Some(EventKind::DisclosureView) && !on.known.agency.external {
+            return Ok(None);
+        }
+        let Some(condition) = self.condition_for(on)? else { return Ok(None) };
         // The newest shown version of each record; 0 means the current one.
         let mut shown: BTreeMap<RecordId, u64> = BTreeMap::new();
         for (id, version) in payload.records() {
             let newest = shown.entry(id).or_default();
             *newest = version.max(*newest);
         }
-        // Without authentication, which is allowed only on loopback, there is no recipient.
-        let Some(on) = admitted.authorised.as_ref().filter(|_| !shown.is_empty()) else { return Ok(None) };
-        // The department's own reads of the accounting add no entries. Otherwise each page that is listed would make
-        // the list longer.
-        if header.kind() == Some(EventKind::DisclosureView) && !on.known.agency.external {
-            return Ok(None);
-        }
-        let directory = self.groups.get(GroupId::Directory)?;
-        let cached = &self.accounts_for_everybody;
-        let everybody = || cached.read(directory, |state| state.0.accounts_for_everybody()).map(|it| *it);
-        let Some(condition) = accounted(on.known.agency.external, everybody)? else { return Ok(None) };
         let mut records = Vec::new();
         for (id, version) in shown {
             records.extend(self.disclosed_record(admitted, id, version, fetched).await?);
@@ -59,6 +56,21 @@ impl Requests {
             basis: Basis::new(condition, agreements(admitted, on, condition)),
             records,
         }))
+    }
+
+    /// Whether releasing an answer looks at the records that it shows. If not, they need not be kept for it.
+    pub(crate) fn reads_shown_records(&self, admitted: &Admitted, payload: &EventPayload) -> bool {
+        let is_accounted = |on: &Authorised| !matches!(self.condition_for(on), Ok(None));
+        shows_records(payload)
+            && (admitted.needs_step_up_for_level_four() || admitted.authorised.as_ref().is_some_and(is_accounted))
+    }
+
+    /// The condition under which records are disclosed to a caller. None if that needs no accounting.
+    fn condition_for(&self, on: &Authorised) -> Result<Option<Condition>, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let cached = &self.accounts_for_everybody;
+        let everybody = || cached.read(directory, |state| state.0.accounts_for_everybody()).map(|it| *it);
+        Ok(accounted(on.known.agency.external, everybody)?)
     }
 
     /// A personal record as shown to the caller. None for other records, or if only its action on primary is shown.
@@ -88,6 +100,10 @@ impl Requests {
             address: contact.unwrap_or_else(|| on.known.agency.name.clone()),
         })
     }
+}
+
+fn shows_records(payload: &EventPayload) -> bool {
+    payload.records().next().is_some()
 }
 
 /// The agreements under which an external recipient is shown records.

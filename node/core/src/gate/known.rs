@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use access::{Bundle, Memo, Request, Verdict};
@@ -48,6 +49,8 @@ pub struct Known {
     /// The stored row of the account. Empty for a system.
     row: Vec<u8>,
     made_at: UnixMillis,
+    /// The directory's applied index when the account's row was last compared; `u64::MAX` before that.
+    compared_at: AtomicU64,
 }
 
 /// The state of the directory that a [`Known`] is built from.
@@ -133,16 +136,21 @@ impl Callers {
         user: &UserId,
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
-        // Read this counter before the state, so that any later change shows as a new number.
-        let privilege_changes = directory.machine().progress_now().powers;
-        let cached = self.cached(agency, user);
+        // Read these counters before the state, so that any later change shows as a new number.
+        let progress = directory.machine().progress_now();
+        let (privilege_changes, applied) = (progress.powers, progress.applied);
+        let cached = self
+            .cached(agency, user)
+            .filter(|known| known.privilege_changes == privilege_changes && now.since(known.made_at) < FRESH_FOR_MS);
+        if let Some(known) =
+            cached.as_ref().filter(|known| known.version > 0 && known.compared_at.load(Ordering::Relaxed) == applied)
+        {
+            return Ok(known.clone());
+        }
         // The inner `Err` is no failure: it holds the cached caller, which is still valid.
         let found = directory.read(|state| {
             let key = PROFILES.key(user);
             let Some(row) = state.0.get(&key)? else { return Ok(None) };
-            let cached = cached.filter(|known| {
-                known.privilege_changes == privilege_changes && now.since(known.made_at) < FRESH_FOR_MS
-            });
             if let Some(known) = cached.as_ref().filter(|known| known.version > 0 && known.row == row) {
                 return Ok(Some(Err(known.clone())));
             }
@@ -161,7 +169,10 @@ impl Callers {
         })?;
         match found {
             None => Err(Unknown::Nobody),
-            Some(Err(known)) => Ok(known),
+            Some(Err(known)) => {
+                known.compared_at.store(applied, Ordering::Relaxed);
+                Ok(known)
+            }
             Some(Ok((facts, small_team, profile, row, index))) => {
                 let epochs = epochs(&profile, &facts.agency);
                 let read = Provenance {
@@ -254,6 +265,7 @@ impl Callers {
             version,
             row,
             made_at,
+            compared_at: AtomicU64::new(u64::MAX),
         });
         let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if cached.len() >= CACHED_MAX && !cached.contains_key(&key) {

@@ -29,6 +29,33 @@ const UNUSED: Duration = Duration::from_millis(IDLE_MAX_MS);
 /// The fetch timeout. If the link has just failed, it is better for the caller to retry, since the port is then an
 /// island.
 const FETCH_MAX: Duration = Duration::from_secs(2);
+/// The most sessions that are kept decoded.
+const RECENT_MAX: usize = 256;
+
+/// The sessions that were read since the directory's replica last changed.
+struct Recent<S> {
+    applied: u64,
+    sessions: BTreeMap<Hash, S>,
+}
+
+impl<S: Clone> Recent<S> {
+    fn new() -> Self {
+        Self { applied: 0, sessions: BTreeMap::new() }
+    }
+
+    fn get(&self, applied: u64, handle: &Hash) -> Option<S> {
+        self.sessions.get(handle).filter(|_| self.applied == applied).cloned()
+    }
+
+    /// `applied` must have been taken before the session was read, so that the session is at least that new.
+    fn insert(&mut self, applied: u64, handle: Hash, session: S) {
+        if self.applied != applied || self.sessions.len() >= RECENT_MAX {
+            self.applied = applied;
+            self.sessions.clear();
+        }
+        self.sessions.insert(handle, session);
+    }
+}
 
 struct RemoteSession {
     session: Session,
@@ -40,23 +67,38 @@ struct RemoteSession {
 pub(super) struct Sessions {
     directory: Group,
     station: Station,
+    recent: Mutex<Recent<Session>>,
     remote: Mutex<BTreeMap<Hash, RemoteSession>>,
     served: ServedSessions,
 }
 
 impl Sessions {
     pub fn new(directory: Group) -> Self {
-        Self { station: directory.station(), directory, remote: Mutex::default(), served: ServedSessions::default() }
+        let (station, recent) = (directory.station(), Mutex::new(Recent::new()));
+        Self { directory, station, recent, remote: Mutex::default(), served: ServedSessions::default() }
     }
 
     fn applied(&self) -> u64 {
         self.directory.machine().progress_now().applied
     }
 
+    /// The session in a copy of the directory that has all sessions.
+    fn in_whole_copy(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
+        let applied = self.applied();
+        if let Some(session) = lock(&self.recent).get(applied, handle) {
+            return Ok(Some(session));
+        }
+        let found = self.directory.read(|state| state.session(handle))?;
+        if let Some(session) = &found {
+            lock(&self.recent).insert(applied, *handle, session.clone());
+        }
+        Ok(found)
+    }
+
     /// The session in this node's copy of the directory.
     fn stored(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
         if !is_partial(&self.directory) {
-            match self.directory.read(|state| state.session(handle)) {
+            match self.in_whole_copy(handle) {
                 // The feature level was raised after the check, so the mirror now has only its own station's sessions.
                 Err(GroupError::NoReplica { .. }) => {}
                 found => return found,
@@ -166,5 +208,22 @@ impl Sessions {
         let (is_partial, applied) = (is_partial(&self.directory), self.applied());
         remote.retain(|_, copy| is_partial && copy.used.elapsed() < UNUSED);
         remote.iter().filter(|(_, copy)| copy.index < applied).map(|(handle, _)| *handle).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_recent_session_is_used_only_at_the_position_that_it_was_read_at() {
+        let (mut recent, one, other) = (Recent::new(), [1; 32], [2; 32]);
+        recent.insert(7, one, "open");
+        assert_eq!([recent.get(7, &one), recent.get(8, &one), recent.get(7, &other)], [Some("open"), None, None]);
+        recent.insert(8, other, "open");
+        assert_eq!([recent.get(8, &one), recent.get(8, &other)], [None, Some("open")]);
+        // A slow read from before the change ends last.
+        recent.insert(7, one, "open");
+        assert_eq!(recent.get(8, &one), None);
     }
 }

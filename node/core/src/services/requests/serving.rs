@@ -161,7 +161,8 @@ async fn handle<Q, T, R, E: From<ApiError>>(
     let result = {
         let Serving { attempt, limit, .. } = &mut *serving;
         // Boxed, so that the enclosing futures stay small and are cheap to move.
-        let mut work = Box::pin(handler(attempt.admitted.as_ref(), message));
+        // The box is allocated first, so that the future can be built in it instead of being copied from the stack.
+        let mut work = Box::into_pin(Box::write(Box::new_uninit(), handler(attempt.admitted.as_ref(), message)));
         poll_fn(|context| limit.poll(work.as_mut(), context)).await
     };
     match result {
@@ -209,6 +210,8 @@ impl<'a> Serving<'a> {
     }
 
     /// Audits a refusal or failure, and returns the error for the caller.
+    // Not inlined, because its large future would enlarge the stack frame of every request.
+    #[inline(never)]
     fn fail(mut self: Box<Self>, error: ApiError) -> BoxFuture<'a, ApiError> {
         self.attempt.ended = true;
         Box::pin(async move {

@@ -51,9 +51,12 @@ pub trait AuditTerms {
 
 /// The non-empty fields, each truncated to the limit of an event.
 pub fn stated<'a>(fields: impl IntoIterator<Item = (&'a str, String)>) -> Vec<Term> {
-    let stated = fields.into_iter().filter(|(_, value)| !value.is_empty());
+    let fields = fields.into_iter();
+    let mut terms = Vec::with_capacity(fields.size_hint().0);
+    let stated = fields.filter(|(_, value)| !value.is_empty());
     let fitted = |value: String| if value.len() <= TERM_CHARS_MAX { value } else { shorten(&value) };
-    stated.map(|(field, value)| Term { field: field.to_string(), value: fitted(value) }).collect()
+    stated.for_each(|(field, value)| terms.push(Term { field: field.to_string(), value: fitted(value) }));
+    terms
 }
 
 /// Truncates a value to fit an event, and marks it as truncated.

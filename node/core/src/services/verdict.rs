@@ -1,6 +1,7 @@
 //! The parts of a verdict that lanes and `screen` share: flags, partners' gaps and instructions, and how an audit event
 //! keeps them so that the answer can be rebuilt.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::Term;
@@ -9,7 +10,7 @@ use model::records::lookout::Lookout;
 use model::screening::entry::{Notice, OutcomeKind, Support};
 use model::screening::primary::{Cause, VEHICLE, of_hits};
 use model::screening::screen::Hit;
-use model::screening::verdict::{Findings, Flag, instructions_of};
+use model::screening::verdict::{Findings, Flag, Verdict, instructions_of};
 use proto::convert::verdict::verdict_to;
 use proto::v1 as message;
 
@@ -59,12 +60,18 @@ impl Flags {
         self.entries.extend(other.entries);
     }
 
+    /// Like [`Self::verdict`], without the lines about partners and entry rules.
+    pub(crate) fn decide(&self, findings: &Findings, covers: impl Fn(u16) -> bool) -> Verdict {
+        let mut findings = Cow::Borrowed(findings);
+        for (_, flag) in self.raised.iter().filter(|(position, flag)| flag.is_gap() || covers(*position)) {
+            findings.to_mut().flags.insert(*flag);
+        }
+        findings.verdict()
+    }
+
     /// The verdict for findings together with all gaps, and the flags and entry lines of the subjects that `covers` selects.
     pub fn verdict(&self, findings: &Findings, covers: impl Fn(u16) -> bool) -> message::Verdict {
-        let mut findings = findings.clone();
-        let flags = self.raised.iter().filter(|(position, flag)| flag.is_gap() || covers(*position));
-        findings.flags.extend(flags.map(|(_, flag)| *flag));
-        let mut verdict = verdict_to(findings.verdict());
+        let mut verdict = verdict_to(self.decide(findings, &covers));
         verdict.unchecked.extend_from_slice(&self.partner_gaps);
         let entries = || self.entries.iter().filter(|it| covers(it.traveller));
         for notice in entries() {

@@ -46,6 +46,7 @@ fn passport_expiry(presented: &Presented, found: &LookedUp) -> Option<Day> {
     if !["", TravelDocumentKind::Passport.code()].contains(&kind) {
         return None;
     }
-    let dates = [shown.expires.map(|it| it.to_string()), standing.map(|it| it.expires.clone())];
-    dates.into_iter().flatten().filter_map(|date| Day::read("expires", &date).ok()).min()
+    let printed = shown.expires.map(|it| it.to_string());
+    let issued = standing.map(|it| it.expires.as_str()).filter(|it| !it.is_empty() && printed.as_deref() != Some(*it));
+    [printed.as_deref(), issued].into_iter().flatten().filter_map(|date| Day::read("expires", date).ok()).min()
 }

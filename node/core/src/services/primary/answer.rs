@@ -8,7 +8,7 @@ use model::base::ids::{RecordId, RequestId};
 use model::screening::entry::Traveller;
 use model::screening::primary::{Advice, Cause, Ground, VEHICLE, advise, of_document, of_hits};
 use model::screening::screen::Hit;
-use model::screening::verdict::Findings;
+use model::screening::verdict::{Findings, Verdict};
 use proto::convert::warnings_to;
 use proto::v1 as message;
 use search::presented::{Presented, UNREADABLE_ZONE};
@@ -136,7 +136,7 @@ pub(crate) fn answer_of(
     let partial = gaps.contains(&Gap::Lookouts);
     let mut notes = Notes { unchecked: Vec::from_iter(partial.then(|| PARTIAL.to_string())), ..Notes::default() };
     let mut party_findings = Findings::new([], notes.unchecked.clone(), !looked_up.is_empty());
-    let (mut travellers, mut members) = (Vec::new(), Vec::new());
+    let (mut travellers, mut members) = (Vec::with_capacity(looked_up.len()), Vec::with_capacity(looked_up.len()));
     for (query, (input, found)) in party.all().zip(looked_up).enumerate() {
         let position = party.whom(query);
         // Instructions to meet a passenger on arrival come first: a verdict has room for few instructions, and those of
@@ -146,14 +146,18 @@ pub(crate) fn answer_of(
         lines.extend(found.manifest.as_ref().and_then(manifest_instruction));
         let (mut answer, mut findings) = notes.add(position, &input.presented, found, more(payload, query), partial);
         findings.instructions = lines;
-        let message::Verdict { advice, reason, referral, .. } = flags.verdict(&findings, |it| it == position);
-        (answer.refer, answer.reason, answer.referral) = (advice == Advice::Refer.code(), reason, referral);
+        if position != VEHICLE {
+            let Verdict { state, reason, referral, .. } = flags.decide(&findings, |it| it == position);
+            (answer.refer, answer.reason) = (state.advice() == Advice::Refer, reason);
+            answer.referral = referral.map(|referral| referral.to_string()).unwrap_or_default();
+        }
         party_findings = party_findings.merged(&findings);
         travellers.push(answer);
         members.push(findings);
     }
     let count = party.travellers.len().min(travellers.len());
-    let (vehicle, of_vehicle) = (travellers.split_off(count).pop().unwrap_or_default(), members.split_off(count).pop());
+    let vehicle = travellers.drain(count..).next_back().unwrap_or_default();
+    let of_vehicle = members.drain(count..).next_back();
     let members = members.into_iter().map(|of_traveller| of_vehicle.iter().fold(of_traveller, Findings::merged));
     let local = PartyFindings { party: party_findings, travellers: members.collect() };
     let (verdict, verdicts) = flags.verdicts(&local);

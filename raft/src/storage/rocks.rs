@@ -15,6 +15,7 @@ use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use model::base::ids::{GroupId, to_hex};
 use proto::transport::BoxFuture;
 use rocksdb::checkpoint::Checkpoint;
+use rocksdb::perf::{PerfStatsLevel, set_perf_stats};
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DB, DBRawIteratorWithThreadMode, FlushOptions, LiveFile, Options,
     ReadOptions, SliceTransform, WriteBatch, WriteBufferManager, WriteOptions,
@@ -484,7 +485,7 @@ fn get(db: &DB, key: &[u8]) -> Result<Option<Vec<u8>>> {
 
 fn scan(
     db: &DB,
-    mut iterator: DBRawIteratorWithThreadMode<'_, DB>,
+    iterator: &mut DBRawIteratorWithThreadMode<'_, DB>,
     from: &[u8],
     to: &[u8],
     back: bool,
@@ -493,7 +494,7 @@ fn scan(
     if from >= to {
         return Ok(());
     }
-    // The bounds are set on the iterator as well; a seek for the previous key may land on `to` itself.
+    // The iterator is limited to the range as well; a seek for the previous key may land on `to` itself.
     if back {
         iterator.seek_for_prev(to);
         if iterator.key() == Some(to) {
@@ -512,7 +513,14 @@ fn scan(
     iterator.status().map_err(|error| broken("scanning", db.path(), error))
 }
 
+/// By default RocksDB counts every step, such as each comparison of keys, in variables of the calling thread. Nothing
+/// reads them.
+fn stop_counting() {
+    set_perf_stats(PerfStatsLevel::Disable);
+}
+
 fn write(db: &DB, batch: Batch, wal: bool) -> Result<()> {
+    stop_counting();
     let bytes = batch.iter().map(|op| match op {
         Op::Put(one, other) | Op::DeleteRange(one, other) => one.len() + other.len() + ROW_FRAME_BYTES,
         Op::Delete(key) => key.len() + ROW_FRAME_BYTES,
@@ -535,10 +543,21 @@ struct View<'a> {
     db: &'a DB,
     /// Shared by all point reads. Many views make none, because a cache answers them.
     options: OnceLock<ReadOptions>,
+    /// Shared by the scans that end with their prefix, such as those of a token: making an iterator costs about as much
+    /// as a seek. It must be dropped before the snapshot.
+    of_prefixes: OnceLock<std::sync::Mutex<DBRawIteratorWithThreadMode<'a, DB>>>,
     snapshot: rocksdb::SnapshotWithThreadMode<'a, DB>,
 }
 
-impl View<'_> {
+impl<'a> View<'a> {
+    /// An iterator that ends with the prefix of the key that it last sought.
+    fn prefix_iterator(&self) -> DBRawIteratorWithThreadMode<'a, DB> {
+        let mut options = ReadOptions::default();
+        options.set_snapshot(&self.snapshot);
+        options.set_prefix_same_as_start(true);
+        self.db.raw_iterator_opt(options)
+    }
+
     fn bounded(&self, from: &[u8], to: &[u8], back: bool) -> ReadOptions {
         let mut options = bounds(from, to, back);
         options.set_snapshot(&self.snapshot);
@@ -568,10 +587,17 @@ impl Reader for View<'_> {
         self.db.get_opt(key, options).map_err(|error| broken("reading", self.db.path(), error))
     }
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        scan(self.db, self.db.raw_iterator_opt(self.bounded(from, to, false)), from, to, false, visit)
+        // The shared iterator is busy if this scan runs within another.
+        if from.get(..PREFIX_BYTES).is_some_and(|prefix| *to == *after_prefix(prefix))
+            && let Ok(mut shared) =
+                self.of_prefixes.get_or_init(|| std::sync::Mutex::new(self.prefix_iterator())).try_lock()
+        {
+            return scan(self.db, &mut shared, from, to, false, visit);
+        }
+        scan(self.db, &mut self.db.raw_iterator_opt(self.bounded(from, to, false)), from, to, false, visit)
     }
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        scan(self.db, self.db.raw_iterator_opt(self.bounded(from, to, true)), from, to, true, visit)
+        scan(self.db, &mut self.db.raw_iterator_opt(self.bounded(from, to, true)), from, to, true, visit)
     }
 }
 
@@ -584,11 +610,13 @@ macro_rules! read_from {
             }
             fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
                 let db: Arc<DB> = $db(self);
-                scan(&db, db.raw_iterator_opt(bounds(from, to, false)), from, to, false, visit)
+                let mut iterator = db.raw_iterator_opt(bounds(from, to, false));
+                scan(&db, &mut iterator, from, to, false, visit)
             }
             fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
                 let db: Arc<DB> = $db(self);
-                scan(&db, db.raw_iterator_opt(bounds(from, to, true)), from, to, true, visit)
+                let mut iterator = db.raw_iterator_opt(bounds(from, to, true));
+                scan(&db, &mut iterator, from, to, true, visit)
             }
         }
     };
@@ -599,7 +627,8 @@ read_from!(RocksState, |store: &RocksState| store.db());
 read_from!(StoppedState, |store: &StoppedState| store.db.clone());
 
 fn view(db: &DB, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
-    read(&View { db, options: OnceLock::new(), snapshot: db.snapshot() })
+    stop_counting();
+    read(&View { db, options: OnceLock::new(), of_prefixes: OnceLock::new(), snapshot: db.snapshot() })
 }
 
 fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {
@@ -948,6 +977,55 @@ mod tests {
         let path = home.path().to_path_buf();
         let open = move || Arc::new(RocksEngine::new(&path, Limits::default()).expect("opens")) as Arc<dyn Engine>;
         conformance::run(open(), &open).await;
+    }
+
+    #[tokio::test]
+    async fn scans_that_share_an_iterator_find_what_separate_ones_do() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        // The log has no prefix extractor.
+        let log = engine.log().expect("opens");
+        let state: Arc<dyn Store> = engine.state(GroupId::Records(0)).expect("opens");
+        let prefix = |token: u8| [vec![1; PREFIX_BYTES - 1], vec![token]].concat();
+        let key = |token: u8, row: u8| [prefix(token), vec![row]].concat();
+        let tokens = [5, 0, 255, 2, 1, 2, 4, 3];
+        let starts = tokens.into_iter().flat_map(|it| [(it, prefix(it)), (it, key(it, 2))]);
+        let ranges = Vec::from_iter(starts.map(|(token, from)| (from, after_prefix(&prefix(token)))));
+        for store in [log, state, engine.mirror(GroupId::Records(0), 0).expect("opens")] {
+            let rows = [1, 2, 3, 5, 255].into_iter().flat_map(|token| (0..4).map(move |row| key(token, row)));
+            store.write(rows.chain([vec![1], vec![2]]).map(|it| Op::Put(it, Vec::new())).collect()).expect("writes");
+            let changes = [
+                Op::Put(key(4, 3), Vec::new()),
+                Op::Delete(key(2, 0)),
+                Op::DeleteRange(key(2, 3), key(4, 0)),
+                Op::Put(key(3, 1), Vec::new()),
+                Op::Delete(key(255, 3)),
+                Op::Put(key(0, 0), Vec::new()),
+            ];
+            for (step, change) in changes.into_iter().enumerate() {
+                let scanned = |rows: &dyn Reader| -> Result<Vec<Vec<Vec<u8>>>> {
+                    ranges.iter().map(|(from, to)| conformance::keys(rows, from, to, false)).collect()
+                };
+                let expected = scanned(&*store).expect("reads");
+                let mut compare = |view: &dyn Reader| -> Result<()> {
+                    assert_eq!(scanned(view)?, expected, "step {step}");
+                    store.write(vec![change.clone()])?;
+                    let mut visited = 0;
+                    view.scan(&prefix(1), &prefix(2), &mut |_, _| {
+                        assert_eq!(scanned(view).expect("reads"), expected, "within a scan, step {step}");
+                        visited += 1;
+                        visited < 3
+                    })?;
+                    assert_eq!(visited, 3);
+                    assert_eq!(scanned(view)?, expected, "after a write, step {step}");
+                    Ok(())
+                };
+                store.view(&mut compare).expect("reads");
+                if step.is_multiple_of(3) {
+                    store.compact().await.expect("compacts");
+                }
+            }
+        }
     }
 
     #[test]

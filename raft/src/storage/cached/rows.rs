@@ -45,7 +45,10 @@ impl Rows {
     }
 
     pub fn remove(&mut self, key: &[u8]) {
-        self.old.remove(key);
+        // `remove` would hash the key even if the map is empty.
+        if !self.old.is_empty() {
+            self.old.remove(key);
+        }
         if let Some(row) = self.young.remove(key) {
             self.young_bytes -= bytes_of(key, row.value.as_deref());
         }

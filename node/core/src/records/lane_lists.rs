@@ -15,6 +15,7 @@ use raft::machine::State;
 use serde::{Deserialize, Serialize};
 
 use crate::records::lane_queries::{documents_in, documents_with_any, ids_with};
+use crate::records::recent_crossings::recent_crossings;
 use crate::records::{CROSSINGS, DATASET};
 use crate::runtime::queries::queries;
 
@@ -109,12 +110,12 @@ queries! {
     /// once the answer has `bytes`.
     light LaneLists { lists: Vec<List>, with_documents: bool, labels: Option<Vec<String>>, bytes: usize } -> Vec<Listed>
         = |state, slots| {
-        let (mut all, mut size) = (Vec::with_capacity(lists.len()), 0);
+        let (mut all, mut size) = (Vec::<Listed>::with_capacity(lists.len()), 0);
         for list in lists {
             let listed = match list.dataset {
                 DATASET if !*with_documents => Listed::default(),
                 Dataset::Apis | Dataset::Niis if size > *bytes => Listed { is_unknown: true, ..Listed::default() },
-                _ => own_part(state, slots, list, labels.as_deref())?,
+                _ => own_part(state, slots, list, labels.as_deref(), &all)?,
             };
             size += listed.records.iter().map(|it| it.sealed.ciphertext.len()).sum::<usize>();
             all.push(listed);
@@ -168,7 +169,13 @@ fn first_pointers(
     Ok(found)
 }
 
-fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[String]>) -> Result<Listed> {
+fn own_part(
+    state: State<'_>,
+    slots: &SlotSet,
+    list: &List,
+    labels: Option<&[String]>,
+    earlier: &[Listed],
+) -> Result<Listed> {
     let mut listed = Listed::default();
     match (list.dataset, labels) {
         _ if list.is_of_papers() => listed.records = papers_in(state, list)?,
@@ -179,7 +186,7 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
         }
         (Dataset::Niis, _) => listed = i94s(state, list, labels)?,
         (_, Some(labels)) => listed = with_labels(state, list, labels)?,
-        _ if list.is_recent_crossings() => listed = state.recent_crossings(&list.tokens, slots)?.into(),
+        _ if list.is_recent_crossings() => listed = recent_crossings(state, slots, list, earlier)?.into(),
         _ => {
             let mut positions = timeline(state, list, list.limit.saturating_add(1))?;
             listed.continues_after = cut(&mut positions, list.limit);

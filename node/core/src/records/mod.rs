@@ -15,6 +15,7 @@ pub mod notices;
 pub(crate) mod own_copy;
 pub mod paper_data;
 mod proposals;
+mod recent_crossings;
 #[doc(hidden)]
 pub mod rights;
 pub mod sharded;

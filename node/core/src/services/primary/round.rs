@@ -122,6 +122,11 @@ fn add_if_flagged(
     }
 }
 
+/// The content of a record, if the caller was already found to see it.
+fn opened_as(record: &StoredRecord, earlier: &[Option<Vec<VisibleCrossing>>]) -> Option<Crossing> {
+    earlier.iter().flatten().flatten().find(|it| it.stored == *record).map(|it| it.crossing.clone())
+}
+
 fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
     all.into_iter().filter_map(|it| it.documents.first()).map(|shown| shown.number.as_str()).collect()
 }
@@ -147,6 +152,8 @@ struct Reader<'a> {
     with_enhanced: bool,
     sight: Option<&'a Sight>,
     padding: &'a Padding,
+    /// What was found for earlier members of the party.
+    earlier: &'a [Option<Vec<VisibleCrossing>>],
 }
 
 /// Whether crossings raise a flag at any reference time. At time zero every crossing counts as recent.
@@ -276,8 +283,11 @@ impl RoundReader {
             families.push(family);
         }
         for (wanted, family) in criteria {
-            let ways = BTreeSet::from_iter(wanted.ways().into_iter().chain(family).filter(|_| has_crossings));
-            let tokens = ways.iter().map(|way| ring.crossing(way)).collect();
+            let mut ways = wanted.ways();
+            ways.extend(family);
+            ways.sort_unstable();
+            ways.dedup();
+            let tokens = ways.iter().filter(|_| has_crossings).map(|way| ring.crossing(way)).collect();
             lists.push(List {
                 dataset: CROSSINGS,
                 tokens,
@@ -315,12 +325,13 @@ impl RoundReader {
             rows.i94s = has_list.then(|| i94s.next()).flatten();
         }
 
-        let reader = Reader { admitted, with_enhanced, sight: sight.as_ref(), padding: &padding };
+        let reader = Reader { admitted, with_enhanced, sight: sight.as_ref(), padding: &padding, earlier: &[] };
         let entries = listed.split_off(histories);
         let (reach, mut of_people) = (&round.reach, lists[all.len()..].iter().zip(listed.split_off(all.len())));
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
-        let mut crossings = Vec::new();
+        let mut crossings: Vec<Option<Vec<VisibleCrossing>>> = Vec::new();
         for ((wanted, person), (list, listed)) in all.iter().zip(&people).zip(lists.iter().zip(listed)) {
+            let reader = Reader { earlier: &crossings, ..reader };
             // A slot that is between two groups was not read, even if the search has found it since.
             let (mut found, mut read) = (Vec::new(), reach.routing.whole().map_err(ApiError::from));
             if listed != Listed::default() {
@@ -371,13 +382,18 @@ impl RoundReader {
         mut listed: Listed,
         found: &mut Vec<VisibleCrossing>,
     ) -> Result<(), ApiError> {
-        let Reader { admitted, with_enhanced, .. } = reader;
+        let Reader { admitted, with_enhanced, earlier, .. } = reader;
+        // A vehicle's crossings are mostly those of its travellers. A document's list opens its own, because it must
+        // see a number that was removed from theirs.
+        let earlier: &[Option<Vec<VisibleCrossing>>] = if list.is_by_document { &[] } else { earlier };
         let (mut limit, mut looked_at, mut is_all_hidden) = (list.limit, 0, false);
         loop {
             for record in listed.records {
-                let Some(mut seen) = self.crossings.open_crossing(admitted, Some(record), true).await? else {
-                    continue;
+                let opened = match opened_as(&record, earlier) {
+                    Some(crossing) => Some(VisibleCrossing { header: record.header.clone(), crossing, stored: record }),
+                    None => self.crossings.open_crossing(admitted, Some(record), true).await?,
                 };
+                let Some(mut seen) = opened else { continue };
                 if !with_enhanced {
                     seen.crossing = seen.crossing.without_enhanced_document();
                     if let Some(document) = &seen.crossing.document

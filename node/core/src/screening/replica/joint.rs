@@ -18,6 +18,7 @@ use super::denied::{SEARCH_MAX, denied};
 use super::hits::Source;
 use super::selection::{Failure, Selection};
 use crate::runtime::error::ApiError;
+use crate::screening::index_metrics::Effort;
 use crate::screening::query::{ScreeningQuery, Search};
 
 /// How often a search tries to get an index view and a feed of later changes with no gap between them.
@@ -136,11 +137,10 @@ impl Replica {
 
 impl Pass<'_> {
     /// Runs on all groups. If an index covers all that its group has applied and has no candidate, the answer at that
-    /// position is empty, so the state is not opened. The first group's state is always opened, because `Selection`
-    /// needs at least one source.
+    /// position is empty, so the state is not opened.
     fn together(&self) -> Option<GroupHits> {
         let may_skip = self.queries.len() <= AHEAD_QUERIES_MAX && self.queries.iter().all(|it| !it.audits_denied);
-        let skip = |group: usize| if may_skip && group > 0 { self.indexed_position(group) } else { None };
+        let skip = |group: usize| if may_skip { self.indexed_position(group) } else { None };
         let (mut skipped, mut ahead) = (Vec::from_iter((0..self.groups.len()).map(skip)), Vec::new());
         if skipped.iter().any(Option::is_some) {
             for screening in self.queries {
@@ -151,13 +151,20 @@ impl Pass<'_> {
             skipped[lead.group] = None;
         }
         let opened = Vec::from_iter((0..skipped.len()).filter(|group| skipped[*group].is_none()));
-        let mut found = self.with_states(&opened, &[], ahead)?;
+        let mut found = if opened.is_empty() { self.without_hits()? } else { self.with_states(&opened, &[], ahead)? };
         for (group, applied) in skipped.into_iter().enumerate() {
             let Some(applied) = applied else { continue };
             self.show_pending(group, 0);
             found.positions.push((self.groups[group].1.id(), applied));
         }
         Some(found)
+    }
+
+    /// The answer if no group has a candidate, still without positions.
+    fn without_hits(&self) -> Option<GroupHits> {
+        let (first, _) = self.groups.first()?;
+        self.queries.iter().filter(|it| it.is_measured).for_each(|_| first.0.metrics.searched(Effort::default()));
+        Some(GroupHits { hits: vec![Vec::new(); self.queries.len()], ..GroupHits::default() })
     }
 
     /// A group's applied index, if it is cached and the group's index view covers exactly that position. It does not

@@ -139,16 +139,24 @@ impl Originals {
         consider(written_sum);
         self.typos.changes(worst, |change| consider(written_sum + change));
         let steps = if Slip::Two <= worst { &self.steps[..] } else { &[] };
-        let groups: Vec<&[Sum]> = steps.chunk_by(|one, next| one.areas == next.areas).collect();
-        for (first, ones) in groups.iter().enumerate() {
-            for (group_offset, others) in groups[first..].iter().enumerate() {
-                let Some(may_have) = listed((written_sum + ones[0] + others[0]).areas) else { continue };
-                for (at, one) in ones.iter().enumerate() {
-                    let sums = others[if group_offset == 0 { at } else { 0 }..]
-                        .iter()
-                        .map(|other| (written_sum + *one + *other).letters);
-                    found.extend(sums.filter(|letters| may_have(*letters)));
+        let mut groups: Vec<&[Sum]> = Vec::with_capacity(steps.len());
+        groups.extend(steps.chunk_by(|one, next| one.areas == next.areas));
+        let mut passed: Vec<(F, &[Sum], &[Sum])> = Vec::with_capacity(2 * steps.len());
+        for (first, &ones) in groups.iter().enumerate() {
+            for &others in &groups[first..] {
+                if let Some(may_have) = listed((written_sum + ones[0] + others[0]).areas) {
+                    passed.push((may_have, ones, others));
                 }
+            }
+        }
+        // Touch all filters first, so that their cache misses overlap.
+        std::hint::black_box(passed.iter().fold(false, |all, (may_have, ..)| all ^ may_have(0)));
+        for (may_have, ones, others) in passed {
+            let is_one_group = ones[0].areas == others[0].areas;
+            for (at, one) in ones.iter().enumerate() {
+                let others = &others[if is_one_group { at } else { 0 }..];
+                let sums = others.iter().map(|other| (written_sum + *one + *other).letters);
+                found.extend(sums.filter(|letters| may_have(*letters)));
             }
         }
         found.sort_unstable();

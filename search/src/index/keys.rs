@@ -43,8 +43,8 @@ enum Kind {
     Sound,
 }
 
-/// The initial capacity for keys.
-const KEYS_CAPACITY: usize = 96;
+/// The initial capacity for keys. It suffices for most words that are joined from two names.
+const KEYS_CAPACITY: usize = 224;
 
 /// A random factor for each position in a word, from SplitMix64.
 const WEIGHTS: &[u64; 64] = &{
@@ -124,7 +124,7 @@ pub fn of_listed(token: &Token, tables: &Tables) -> Vec<Key> {
                 of_skeleton(token, &mut keys);
                 // For queries in other scripts, where the first letter is uncertain.
                 keys.push(key(Kind::StoodFor, &token.skeleton));
-                beginnings(token).for_each(|beginning| keys.push(key(Kind::Beginning, beginning)));
+                of_beginnings(Kind::Beginning, token, &mut keys);
             }
             _ => {
                 of_variants(token, &mut keys);
@@ -148,7 +148,7 @@ pub fn of_query(QueryWord { token, respelt, .. }: &QueryWord, tables: &Tables) -
                 keys.push(key(Kind::Folded, token.ocr_folded()));
                 of_variants(token, &mut keys);
                 of_skeleton(token, &mut keys);
-                beginnings(token).for_each(|beginning| keys.push(key(Kind::Text, beginning)));
+                of_beginnings(Kind::Text, token, &mut keys);
                 if token.text.len() >= CUT_FROM {
                     keys.push(key(Kind::Beginning, &token.text));
                 }
@@ -238,9 +238,14 @@ fn of_native_script(token: &Token, keys: &mut Vec<Key>) {
     }
 }
 
-/// The prefixes that a word may be truncated to.
-fn beginnings(token: &Token) -> impl Iterator<Item = &str> {
-    (CUT_FROM..token.text.len()).map(|to| &token.text[..to])
+/// Adds the keys of the prefixes that a word may be truncated to.
+fn of_beginnings(kind: Kind, token: &Token, keys: &mut Vec<Key>) {
+    let Some((shortest, rest)) = token.text.split_at_checked(CUT_FROM) else { return };
+    let mut prefix = key(kind, shortest);
+    for letter in rest.bytes() {
+        keys.push(prefix);
+        prefix = more(prefix, [letter]);
+    }
 }
 
 /// The key that every word has.

@@ -1,6 +1,5 @@
 //! A dictionary that several indexes share and extend. Queries read snapshots, so they never wait for a writer.
 
-use std::collections::hash_map::Entry;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use rustc_hash::FxHashMap;
@@ -16,6 +15,9 @@ pub struct Vocabulary {
     /// The sums (order-independent hashes of names) in the dictionary's filter, kept to rebuild the filter when it
     /// grows. This lock is taken before `writing`.
     sums: Mutex<Vec<Sum>>,
+    /// The id of each word in the dictionary. During an import the dictionary has many key tables, so this is faster.
+    /// This lock is taken before `writing`, and held while words are added.
+    known: Mutex<FxHashMap<Box<str>, WordId>>,
     writing: Mutex<()>,
     merging: Mutex<()>,
 }
@@ -28,21 +30,25 @@ impl Vocabulary {
 
     /// The id of each word; unknown words are added.
     pub fn ids<'a>(&self, texts: impl Iterator<Item = &'a str>, tables: &Tables) -> Vec<WordId> {
-        self.change(|dictionary| {
-            let (mut ids, mut new) = (FxHashMap::default(), Vec::new());
-            let id = |text| match ids.entry(text) {
-                Entry::Occupied(known) => *known.get(),
-                Entry::Vacant(place) => *place.insert(dictionary.number(text).unwrap_or_else(|| {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let first_new = self.snapshot().count();
+        let (mut new, mut new_ids) = (Vec::<&str>::new(), FxHashMap::<&str, WordId>::default());
+        let mut ids = Vec::new();
+        for text in texts {
+            ids.push(match known.get(text) {
+                Some(id) => *id,
+                None => *new_ids.entry(text).or_insert_with(|| {
                     new.push(text);
-                    dictionary.count() + new.len() as WordId - 1
-                })),
-            };
-            let ids = texts.map(id).collect();
-            if !new.is_empty() {
-                Arc::make_mut(dictionary).add(&new, tables);
-            }
-            ids
-        })
+                    first_new + new.len() as WordId - 1
+                }),
+            });
+        }
+        if !new.is_empty() {
+            self.change(|dictionary| Arc::make_mut(dictionary).add(&new, tables));
+            // Only now, so that a panic leaves no id without its word.
+            known.extend(new.into_iter().map(Box::<str>::from).zip(first_new..));
+        }
+        ids
     }
 
     /// Adds the sums of names. A segment with these names must be published only afterwards.

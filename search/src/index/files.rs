@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::base::ids::RecordId;
@@ -48,6 +50,8 @@ pub struct PendingRow {
 pub struct Files {
     index: tantivy::Index,
     writer: Mutex<IndexWriter>,
+    /// Whether the segments may have changed since [`Self::merge_due`] last read their list from disk.
+    has_changed: AtomicBool,
     /// Why the files were emptied when they were opened, unless they only had another layout.
     pub damage: Option<String>,
 }
@@ -95,7 +99,7 @@ impl Files {
         }
         let writer = index.writer_with_options(IndexWriterOptions::builder().num_merge_threads(1).build())?;
         writer.set_merge_policy(Box::new(NoMergePolicy));
-        Ok(Self { index, writer: Mutex::new(writer), damage: None })
+        Ok(Self { index, writer: Mutex::new(writer), has_changed: AtomicBool::new(true), damage: None })
     }
 
     /// Passes all rows to `take` in batches, and returns the payload of their commit.
@@ -130,6 +134,7 @@ impl Files {
     pub fn commit(&self, pending: &Pending, payload: &str) -> Result<(), IndexError> {
         let mut writer = self.writer();
         let written = commit(&mut writer, pending, payload);
+        self.has_changed.store(true, SeqCst);
         if written.is_err() {
             writer.rollback()?;
             writer.set_merge_policy(Box::new(NoMergePolicy));
@@ -140,7 +145,10 @@ impl Files {
     /// Merges the segments that are due, concurrently with commits. Returns whether there were any. One merge runs at a
     /// time.
     pub fn merge_due(&self) -> Result<bool, IndexError> {
-        let segments = self.index.searchable_segment_metas()?;
+        if !self.has_changed.swap(false, SeqCst) {
+            return Ok(false);
+        }
+        let segments = self.index.searchable_segment_metas().inspect_err(|_| self.has_changed.store(true, SeqCst))?;
         let Some(due) = merging::to_merge_on_disk(&merging::sizes(&segments)) else { return Ok(false) };
         let due: Vec<_> = due.into_iter().map(|at| segments[at].id()).collect();
         // Tantivy keeps a segment's files while its description is in use.
@@ -150,7 +158,9 @@ impl Files {
 
     fn merge(&self, segments: &[SegmentId]) -> Result<(), IndexError> {
         let merging = self.writer().merge(segments);
-        Ok(merging.wait().map(drop)?)
+        let merged = merging.wait();
+        self.has_changed.store(true, SeqCst);
+        Ok(merged.map(drop)?)
     }
 
     /// Rewrites the segments that hold deleted rows and removes their files, once for each purge number.

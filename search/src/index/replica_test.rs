@@ -388,6 +388,17 @@ fn segments_stay_few_over_many_commits() {
 }
 
 #[test]
+fn files_are_merged_when_a_commit_fills_a_tier_after_rounds_without_a_merge() {
+    let (directory, tables) = (tempfile::tempdir().expect("a directory"), tables());
+    let index = Index::open(Place::Directory(directory.path().into()), tables.clone()).expect("opens");
+    for (n, expected) in (1..=9u8).zip([1, 2, 3, 4, 5, 6, 7, 1, 2]) {
+        index.write(&[put(n, "Zawahiri", &tables)], n.into()).expect("writes");
+        let on_disk = tantivy::Index::open_in_dir(directory.path()).expect("opens");
+        assert_eq!(on_disk.searchable_segment_ids().expect("reads").len(), expected, "{n}");
+    }
+}
+
+#[test]
 fn a_directory_survives_reopening_and_damage_empties_it() {
     let directory = tempfile::tempdir().expect("a directory");
     let place = || Place::Directory(directory.path().join("index"));

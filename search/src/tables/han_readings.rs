@@ -4,6 +4,7 @@
 
 use std::sync::OnceLock;
 
+use crate::normalise::text::equal;
 use crate::tables::channel::Channel;
 
 const READINGS: &str = include_str!("../../data/han_readings.txt");
@@ -87,18 +88,24 @@ impl Table {
     fn syllables(&self, character: char, language: &str) -> impl Iterator<Item = (usize, &'static str)> {
         let from = self.characters.partition_point(|(other, _)| *other < character);
         let entries = self.characters[from..].iter().take_while(move |(other, _)| *other == character);
-        let readings = entries.map(|(_, at)| self.readings[*at as usize]).filter(move |it| it.language == language);
+        let readings =
+            entries.map(|(_, at)| self.readings[*at as usize]).filter(move |it| equal(it.language, language));
         readings.flat_map(|reading| reading.spellings.split(',').enumerate())
     }
 
     /// The most usual spellings of a word in a language; none if a character has no reading in it.
     fn spellings(&self, word: &str, language: &str) -> Vec<String> {
-        let mut all = vec![(0, String::new())];
+        let mut all = vec![(0usize, String::new())];
         for character in word.chars() {
-            let longer = all.iter().flat_map(|(rank, start)| {
-                self.syllables(character, language).map(move |(more, end)| (rank + more, [start, end].concat()))
-            });
-            all = longer.collect();
+            let ends: Vec<(usize, &str)> = self.syllables(character, language).collect();
+            if ends.is_empty() {
+                return Vec::new();
+            }
+            let mut longer = Vec::with_capacity(all.len() * ends.len());
+            for (rank, start) in &all {
+                longer.extend(ends.iter().map(|&(more, end)| (*rank + more, [start.as_str(), end].concat())));
+            }
+            all = longer;
             all.sort_unstable();
             all.truncate(SPELLINGS_MAX);
         }

@@ -28,6 +28,8 @@ struct Spelling {
     cost: u32,
     text: Range<usize>,
     form: Range<usize>,
+    /// A hash of the form. Most forms in a beam begin alike, so their letters are slow to compare.
+    hash: u64,
 }
 
 /// A kept spelling and a run that continues it.
@@ -123,14 +125,18 @@ impl Search<'_> {
             }
             let (text_from, form_from, vowel) = (texts.len(), forms.len(), is_spoken.then_some(b'a'));
             texts.extend_from_within(beams[after as usize].text.clone());
-            texts.extend(vowel.into_iter().chain(run.bytes()).chain(vowel));
+            texts.extend(vowel);
+            texts.extend_from_slice(run.as_bytes());
+            texts.extend(vowel);
             form(&texts[text_from..], forms);
-            if beams[beam..].iter().any(|other| equal_bytes(&forms[other.form.clone()], &forms[form_from..])) {
+            let new = &forms[form_from..];
+            let hash = new.iter().fold(0u64, |hash, letter| hash.rotate_left(7) ^ u64::from(*letter));
+            if beams[beam..].iter().any(|other| other.hash == hash && equal_bytes(&forms[other.form.clone()], new)) {
                 texts.truncate(text_from);
                 forms.truncate(form_from);
                 continue;
             }
-            beams.push(Spelling { cost, text: text_from..texts.len(), form: form_from..forms.len() });
+            beams.push(Spelling { cost, text: text_from..texts.len(), form: form_from..forms.len(), hash });
             if beams.len() - beam == *most {
                 limit = cost;
             }

@@ -42,13 +42,25 @@ enum SourceSide {
     Two(u16),
 }
 
+/// The source runs that pair with one target run, with their joint costs. They are listed by kind, so that reading them
+/// needs no branch.
+#[derive(Debug, Clone)]
+struct Pairs {
+    /// With the empty run.
+    added: Cost,
+    /// See [`SourceSide::One`].
+    ones: Vec<(u8, Cost)>,
+    /// See [`SourceSide::Two`].
+    twos: Vec<(u16, Cost)>,
+}
+
 #[derive(Debug)]
 pub(super) struct Latin {
     /// The id of each two-letter run; row 0 holds the one-letter runs. Id 0 means no run.
     numbers: [[u16; 32]; 32],
     runs: Vec<Run>,
-    /// The pairs of each target run, with their joint costs.
-    pairs: Vec<Vec<(SourceSide, Cost)>>,
+    /// By the id of the target run.
+    pairs: Vec<Pairs>,
 }
 
 /// The costs of a source run at each target position, in two rows: when it is written as the one target letter that
@@ -98,9 +110,14 @@ impl Latin {
             let left_out = channel.targets.get(&0).and_then(|none| channel.pair(number, *none));
             Run { left_out: left_out.map_or(NEVER, narrow), alone: (*alone).into() }
         };
-        let mut pairs = vec![Vec::new(); channel.targets.len() + 1];
+        let mut pairs = vec![Pairs { added: NEVER, ones: Vec::new(), twos: Vec::new() }; channel.targets.len() + 1];
         for ((source, target), cost) in &channel.pairs {
-            pairs[usize::from(*target)].push((meant[usize::from(*source)], narrow((*cost).into())));
+            let (of_target, cost) = (&mut pairs[usize::from(*target)], narrow((*cost).into()));
+            match meant[usize::from(*source)] {
+                SourceSide::Nothing => lower(&mut of_target.added, cost),
+                SourceSide::One(letter) => of_target.ones.push((letter, cost)),
+                SourceSide::Two(id) => of_target.twos.push((id, cost)),
+            }
         }
         Some(Self { numbers, runs: (0..).zip(&channel.alone).map(run).collect(), pairs })
     }
@@ -111,24 +128,23 @@ impl Latin {
         let mut added = [narrow(INSERTED); ROW_CELLS];
         let unknown = Letter { written: [[narrow(REPLACED); ROW_CELLS], [NEVER; ROW_CELLS]], added };
         let (mut letters, mut two_indices) = (vec![unknown; ADJACENT_KEYS.len()], vec![0u16; self.runs.len()]);
-        let mut twos = Vec::with_capacity(64);
-        twos.push([[NEVER; ROW_CELLS]; TARGET_RUN]);
+        let twos_max: usize = begun.as_flattened().iter().map(|run| self.pairs[usize::from(*run)].twos.len()).sum();
+        let (mut twos, mut last_index) = (vec![[[NEVER; ROW_CELLS]; TARGET_RUN]; twos_max + 1], 0u16);
         for (from, runs) in begun.iter().enumerate() {
+            // No pair adds two letters.
+            lower(&mut added[from + 1], self.pairs[usize::from(runs[0])].added);
             for (more, run) in runs.iter().enumerate() {
-                for &(meant, cost) in &self.pairs[usize::from(*run)] {
-                    let row = match meant {
-                        SourceSide::Nothing => &mut added,
-                        SourceSide::One(letter) => &mut letters[usize::from(letter)].written[more],
-                        SourceSide::Two(id) => {
-                            let two_index = &mut two_indices[usize::from(id)];
-                            if *two_index == 0 {
-                                *two_index = twos.len() as u16;
-                                twos.push([[NEVER; ROW_CELLS]; TARGET_RUN]);
-                            }
-                            &mut twos[usize::from(*two_index)][more]
-                        }
-                    };
-                    lower(&mut row[from + more + 1], cost);
+                let (pairs, at) = (&self.pairs[usize::from(*run)], from + more + 1);
+                for &(letter, cost) in &pairs.ones {
+                    lower(&mut letters[usize::from(letter)].written[more][at], cost);
+                }
+                for &(id, cost) in &pairs.twos {
+                    // Gives a new run the next index, without a branch.
+                    let two_index = &mut two_indices[usize::from(id)];
+                    let is_new = u16::from(*two_index == 0);
+                    last_index += is_new;
+                    *two_index += is_new * last_index;
+                    twos[usize::from(*two_index)][more][at] = cost;
                 }
             }
         }

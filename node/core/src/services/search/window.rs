@@ -20,7 +20,7 @@ const WINDOW_STEP: Duration = Duration::from_micros(250);
 /// The window also lasts this many times as long as it took to prepare the query. That reads no record, and a slow
 /// machine, cold caches or load slow it down as they do the work on hidden records, which takes two to
 /// three times as long.
-const PREPARATIONS: u32 = 4;
+const PREPARATIONS: u32 = 5;
 /// The most that the preparation adds.
 const PREPARATIONS_MAX: Duration = Duration::from_millis(8);
 /// A reading of a name counts as one unit for each this many bytes, because each word is looked up among hidden words.
@@ -137,7 +137,7 @@ mod tests {
         let length_for = |queries: &[ScreeningQuery], documents| Window::length_for(queries, documents, Duration::ZERO);
 
         let prepared_in = |micros| Window::length_for(&repeated(1), 0, Duration::from_micros(micros));
-        assert_eq!([250, 1_000, 60_000].map(prepared_in), [2, 5, 9].map(|ms| Some(Duration::from_millis(ms))));
+        assert_eq!([200, 800, 60_000].map(prepared_in), [2, 5, 9].map(|ms| Some(Duration::from_millis(ms))));
         assert_eq!(length_for(&repeated(1), 0), Some(WINDOW_MIN));
         assert_eq!(length_for(&repeated(1), 2), Some(WINDOW_MIN + WINDOW_STEP * 2));
         assert_eq!(length_for(&repeated(3), 1), Some(WINDOW_MIN + WINDOW_STEP * 3));

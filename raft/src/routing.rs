@@ -158,7 +158,7 @@ impl Share {
     /// cached in memory and no slot has moved.
     #[doc(hidden)]
     pub fn position_row(&self) -> Option<Vec<u8>> {
-        self.group.machine().remembered(storage::keys::APPLIED).filter(|_| self.is_unchanged())
+        self.group.machine().remembered(storage::keys::APPLIED)?.filter(|_| self.is_unchanged())
     }
 
     /// Whether the replica still serves the same copy, with the same slots.

@@ -183,8 +183,9 @@ impl Machine {
         self.with_memory(|store| store.lacks(prefix)).unwrap_or(false)
     }
 
-    /// A row of the copy that serves, if it is known without a read.
-    pub(crate) fn remembered(&self, key: &[u8]) -> Option<Vec<u8>> {
+    /// A row of the copy that serves, if it is known without a read. `Some(None)`: the copy has no such row.
+    #[doc(hidden)]
+    pub fn remembered(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
         self.with_memory(|store| store.remembered(key))?
     }
 

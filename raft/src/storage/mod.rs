@@ -105,9 +105,9 @@ pub trait Store: Reader + 'static {
     fn lacks(&self, _prefix: &[u8]) -> bool {
         false
     }
-    /// The value of a row, if it is known without a read that the store has it now.
+    /// What a read of a key would return now, if that is known without a read. `Some(None)`: there is no such row.
     #[doc(hidden)]
-    fn remembered(&self, _key: &[u8]) -> Option<Vec<u8>> {
+    fn remembered(&self, _key: &[u8]) -> Option<Option<Vec<u8>>> {
         None
     }
     /// Reads a consistent snapshot of the store, unaffected by concurrent writes.

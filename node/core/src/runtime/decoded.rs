@@ -30,7 +30,16 @@ impl<T> Decoded<T> {
         key: &[u8],
         build: impl FnOnce(State<'_>) -> storage::Result<T>,
     ) -> Result<Arc<T>, GroupError> {
+        // Opening a view costs more than comparing the row, which is nearly always in memory and unchanged.
+        if let Some(value) = group.machine().remembered(key).and_then(|row| self.built_from(row.as_deref())) {
+            return Ok(value);
+        }
         group.read(|state| self.read_in(state, key, build))
+    }
+
+    fn built_from(&self, row: Option<&[u8]>) -> Option<Arc<T>> {
+        let cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        cached.as_ref().filter(|built| built.row.as_deref() == row).map(|built| built.value.clone())
     }
 
     fn read_in(
@@ -63,6 +72,9 @@ mod tests {
         let changes = [(put(2, 0), 0), (put(2, 1), 0), (put(1, 0), 2), (put(1, 0), 2), (Op::Delete(vec![1]), 4)];
         for (step, (change, built_at)) in changes.into_iter().enumerate() {
             rows.apply(vec![change]);
+            let row = State(&rows).0.get(&[1]).expect("reads");
+            let unchanged = decoded.built_from(row.as_deref());
+            assert_eq!(unchanged, (built_at < step).then(|| Arc::new(built_at)));
             assert_eq!(*decoded.read_in(State(&rows), &[1], |_| Ok(step)).expect("reads"), built_at);
         }
     }

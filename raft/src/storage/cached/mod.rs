@@ -172,10 +172,10 @@ impl<S: Store + ?Sized> Store for CachedStore<S> {
         })
     }
 
-    fn remembered(&self, key: &[u8]) -> Option<Vec<u8>> {
+    fn remembered(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
         let mut memory = lock(&self.memory);
         let version = memory.version();
-        memory.row(key, version)?
+        memory.row(key, version)
     }
 
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {

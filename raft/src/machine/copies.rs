@@ -186,7 +186,7 @@ impl Machine {
     /// A row of the copy that serves, if it is known without a read. `Some(None)`: the copy has no such row.
     #[doc(hidden)]
     pub fn remembered(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
-        self.with_memory(|store| store.remembered(key))?
+        self.with_memory(|store| store.known_row(key))?
     }
 
     /// Asks the store that serves for what it has in memory. None if that cannot be relied on.

@@ -105,9 +105,14 @@ pub trait Store: Reader + 'static {
     fn lacks(&self, _prefix: &[u8]) -> bool {
         false
     }
+    /// The value of a row, if it is known without a read that the store has it now.
+    #[doc(hidden)]
+    fn remembered(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.known_row(key)?
+    }
     /// What a read of a key would return now, if that is known without a read. `Some(None)`: there is no such row.
     #[doc(hidden)]
-    fn remembered(&self, _key: &[u8]) -> Option<Option<Vec<u8>>> {
+    fn known_row(&self, _key: &[u8]) -> Option<Option<Vec<u8>>> {
         None
     }
     /// Reads a consistent snapshot of the store, unaffected by concurrent writes.

@@ -74,7 +74,7 @@ fn a_view_reads_like_the_stores_own_whatever_is_written_and_read_meanwhile() {
         };
         store.view(&mut read_during_write).expect("reads");
         let now = read_now(&*store.store, probe);
-        assert!(store.remembered(&record_row(probe)).is_none_or(|row| now.0 == row), "round {round}");
+        assert!(store.known_row(&record_row(probe)).is_none_or(|row| now.0 == row), "round {round}");
         assert!(now.1 == 0 || !store.lacks(&TOKENS.prefix(&(token(probe),))), "round {round}");
         assert_eq!(read_now(&store, probe), now, "round {round}");
     }
@@ -102,10 +102,10 @@ fn cached_rows_are_not_read_from_the_store() {
     store.write(vec![Op::Put(record_row(1), vec![1])]).expect("writes");
     assert_eq!(read_now(&store, 1), (Some(vec![1]), 0, 0));
     assert!(store.lacks(&TOKENS.prefix(&(token(1),))) && !store.lacks(TOKENS.tag));
-    assert_eq!(store.remembered(&record_row(1)), Some(Some(vec![1])));
-    assert_eq!(store.remembered(&record_row(2)), None);
+    assert_eq!(store.remembered(&record_row(1)), Some(vec![1]));
+    assert_eq!(store.known_row(&record_row(2)), None);
     assert_eq!(read_now(&store, 2).0, None);
-    assert_eq!(store.remembered(&record_row(2)), Some(None));
+    assert_eq!(store.known_row(&record_row(2)), Some(None));
     let behind = [record_row(1), token_row(1), feed_row(1)].map(|key| Op::Put(key, Vec::new()));
     store.store.write(behind.into()).expect("writes");
     assert_eq!(read_now(&store, 1), (Some(vec![1]), 0, 0));

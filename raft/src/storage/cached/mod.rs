@@ -172,7 +172,7 @@ impl<S: Store + ?Sized> Store for CachedStore<S> {
         })
     }
 
-    fn remembered(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
+    fn known_row(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
         let mut memory = lock(&self.memory);
         let version = memory.version();
         memory.row(key, version)

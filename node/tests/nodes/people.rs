@@ -134,6 +134,24 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
 }
 
 #[test]
+fn a_cached_account_is_refused_as_soon_as_its_suspension_is_acknowledged() {
+    let cluster = Cluster::founded();
+    cluster.run(2, async |channel| {
+        let [boss, sco] = ["boss", "sco"].map(|id| Person::new(&channel, id));
+        let version = Person::new(&channel, "root").sees("boss").await.unwrap().version;
+        // The first request caches the caller, and the later ones find its row in memory.
+        for user in ["ann", "bob", "cyd"] {
+            boss.requests(user, "CBP").await.unwrap();
+        }
+        sco.changes_from("boss", version, Change::Suspend("sco".into())).await.unwrap();
+        // The first refusal rebuilds the caller, and the second uses the cached one.
+        for _ in 0..2 {
+            assert_eq!(refused(boss.sees("ann").await), "SUSPEND R23 SUSPEND");
+        }
+    });
+}
+
+#[test]
 fn a_retried_change_is_applied_once_and_its_request_id_cannot_be_reused() {
     let cluster = Cluster::founded();
     cluster.run(1, async |channel| {

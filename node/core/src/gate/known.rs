@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use access::{Bundle, Memo, Request, Verdict};
@@ -49,8 +48,6 @@ pub struct Known {
     /// The stored row of the account. Empty for a system.
     row: Vec<u8>,
     made_at: UnixMillis,
-    /// The directory's applied index when the account's row was last compared; `u64::MAX` before that.
-    compared_at: AtomicU64,
 }
 
 /// The state of the directory that a [`Known`] is built from.
@@ -63,6 +60,11 @@ struct Provenance {
 }
 
 impl Known {
+    /// Whether this is a user whose account had exactly this stored row.
+    fn is_built_from(&self, row: &[u8]) -> bool {
+        self.version > 0 && self.row == row
+    }
+
     /// The policies' decision on a request by this caller.
     pub fn decide(&self, bundle: &Bundle, request: Request) -> Arc<Verdict> {
         match self.as_holder_of(request.function) {
@@ -136,22 +138,24 @@ impl Callers {
         user: &UserId,
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
-        // Read these counters before the state, so that any later change shows as a new number.
-        let progress = directory.machine().progress_now();
-        let (privilege_changes, applied) = (progress.powers, progress.applied);
+        // Read this counter before the state, so that any later change shows as a new number.
+        let privilege_changes = directory.machine().progress_now().powers;
         let cached = self
             .cached(agency, user)
             .filter(|known| known.privilege_changes == privilege_changes && now.since(known.made_at) < FRESH_FOR_MS);
-        if let Some(known) =
-            cached.as_ref().filter(|known| known.version > 0 && known.compared_at.load(Ordering::Relaxed) == applied)
+        let key = PROFILES.key(user);
+        // Compare the row itself. The applied index is announced only after a batch is stored, so relying on it could
+        // pair a new session with an older account.
+        if let Some(known) = &cached
+            && let Some(Some(row)) = directory.machine().remembered(&key)
+            && known.is_built_from(&row)
         {
             return Ok(known.clone());
         }
         // The inner `Err` is no failure: it holds the cached caller, which is still valid.
         let found = directory.read(|state| {
-            let key = PROFILES.key(user);
             let Some(row) = state.0.get(&key)? else { return Ok(None) };
-            if let Some(known) = cached.as_ref().filter(|known| known.version > 0 && known.row == row) {
+            if let Some(known) = cached.as_ref().filter(|known| known.is_built_from(&row)) {
                 return Ok(Some(Err(known.clone())));
             }
             let profile = Profile::from_row(&key, &row)?;
@@ -169,10 +173,7 @@ impl Callers {
         })?;
         match found {
             None => Err(Unknown::Nobody),
-            Some(Err(known)) => {
-                known.compared_at.store(applied, Ordering::Relaxed);
-                Ok(known)
-            }
+            Some(Err(known)) => Ok(known),
             Some(Ok((facts, small_team, profile, row, index))) => {
                 let epochs = epochs(&profile, &facts.agency);
                 let read = Provenance {
@@ -265,7 +266,6 @@ impl Callers {
             version,
             row,
             made_at,
-            compared_at: AtomicU64::new(u64::MAX),
         });
         let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if cached.len() >= CACHED_MAX && !cached.contains_key(&key) {

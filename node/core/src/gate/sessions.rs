@@ -32,25 +32,32 @@ const FETCH_MAX: Duration = Duration::from_secs(2);
 /// The most sessions that are kept decoded.
 const RECENT_MAX: usize = 256;
 
+/// Identifies a state of the directory's copy. A copy that replaces another may have the same applied index.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct ReadAt {
+    applied: u64,
+    installs: u64,
+}
+
 /// The sessions that were read since the directory's replica last changed.
 struct Recent<S> {
-    applied: u64,
+    at: ReadAt,
     sessions: BTreeMap<Hash, S>,
 }
 
 impl<S: Clone> Recent<S> {
     fn new() -> Self {
-        Self { applied: 0, sessions: BTreeMap::new() }
+        Self { at: ReadAt::default(), sessions: BTreeMap::new() }
     }
 
-    fn get(&self, applied: u64, handle: &Hash) -> Option<S> {
-        self.sessions.get(handle).filter(|_| self.applied == applied).cloned()
+    fn get(&self, at: ReadAt, handle: &Hash) -> Option<S> {
+        self.sessions.get(handle).filter(|_| self.at == at).cloned()
     }
 
-    /// `applied` must have been taken before the session was read, so that the session is at least that new.
-    fn insert(&mut self, applied: u64, handle: Hash, session: S) {
-        if self.applied != applied || self.sessions.len() >= RECENT_MAX {
-            self.applied = applied;
+    /// `at` must have been taken before the session was read, so that the session is at least that new.
+    fn insert(&mut self, at: ReadAt, handle: Hash, session: S) {
+        if self.at != at || self.sessions.len() >= RECENT_MAX {
+            self.at = at;
             self.sessions.clear();
         }
         self.sessions.insert(handle, session);
@@ -84,13 +91,14 @@ impl Sessions {
 
     /// The session in a copy of the directory that has all sessions.
     fn in_whole_copy(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
-        let applied = self.applied();
-        if let Some(session) = lock(&self.recent).get(applied, handle) {
+        let progress = self.directory.machine().progress_now();
+        let at = ReadAt { applied: progress.applied, installs: progress.installs };
+        if let Some(session) = lock(&self.recent).get(at, handle) {
             return Ok(Some(session));
         }
         let found = self.directory.read(|state| state.session(handle))?;
         if let Some(session) = &found {
-            lock(&self.recent).insert(applied, *handle, session.clone());
+            lock(&self.recent).insert(at, *handle, session.clone());
         }
         Ok(found)
     }
@@ -218,12 +226,25 @@ mod tests {
     #[test]
     fn a_recent_session_is_used_only_at_the_position_that_it_was_read_at() {
         let (mut recent, one, other) = (Recent::new(), [1; 32], [2; 32]);
-        recent.insert(7, one, "open");
-        assert_eq!([recent.get(7, &one), recent.get(8, &one), recent.get(7, &other)], [Some("open"), None, None]);
-        recent.insert(8, other, "open");
-        assert_eq!([recent.get(8, &one), recent.get(8, &other)], [None, Some("open")]);
+        let [old, new] = [7, 8].map(|applied| ReadAt { applied, installs: 0 });
+        recent.insert(old, one, "open");
+        assert_eq!([recent.get(old, &one), recent.get(new, &one), recent.get(old, &other)], [Some("open"), None, None]);
+        assert_eq!(recent.get(ReadAt { installs: 1, ..old }, &one), None);
+        recent.insert(new, other, "open");
+        assert_eq!([recent.get(new, &one), recent.get(new, &other)], [None, Some("open")]);
         // A slow read from before the change ends last.
-        recent.insert(7, one, "open");
-        assert_eq!(recent.get(8, &one), None);
+        recent.insert(old, one, "open");
+        assert_eq!(recent.get(new, &one), None);
+    }
+
+    #[test]
+    fn the_number_of_recent_sessions_is_bounded() {
+        let mut recent = Recent::new();
+        for number in 0..=RECENT_MAX {
+            let mut handle: Hash = [0; 32];
+            handle[..8].copy_from_slice(&(number as u64).to_be_bytes());
+            recent.insert(ReadAt::default(), handle, "open");
+            assert!(recent.sessions.len() <= RECENT_MAX);
+        }
     }
 }

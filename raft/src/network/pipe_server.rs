@@ -239,6 +239,8 @@ mod tests {
             assert!(id == 0 || polls == 2, "only at the start and at the timeout, not {polls} times");
             answer.send(peer::Reply { id, body: None }).expect("awaited");
             assert_eq!(reply.await, Some(peer::Reply { id, body: None }));
+            // The answer woke this task. Use that up, or it would count as a poll of the next call.
+            tokio::task::yield_now().await;
         }
     }
 }

@@ -6,7 +6,7 @@ use model::records::case::Day;
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cluster::{User, new_id};
+use crate::cluster::{Cluster, User, eventually, new_id};
 use crate::interfaces::Hub;
 
 const NAME: &str = "Viktor Goncharenko";
@@ -231,4 +231,38 @@ fn duplicates_and_encounters_leave_out_what_is_hidden() {
         json!({"id": id}),
         "no-record-available",
     );
+}
+
+/// A search without candidates opens no state, and must not answer from the position that it remembers.
+#[test]
+fn a_name_that_just_found_nobody_finds_a_new_lookout_before_and_after_it_is_indexed() {
+    let check = |cluster: &Cluster, name: &str| {
+        let ann = User::of(cluster, "ann", "CBP");
+        let query = json!({"name": name, "birth_date": BORN, "freshness": "linearizable"});
+        let screen = || ann.call("Screening/Screen", query.clone())["hits"].take();
+        let is_indexed = || {
+            let metrics = cluster.node(cluster.serving(1)).metrics().unwrap();
+            metrics.lines().filter(|it| it.starts_with("portcullis_index_lag_entries{")).all(|it| it.ends_with(" 0"))
+        };
+        // The first search at a position opens the state, and the second need not.
+        let check_when_indexed = |ids: &[&str]| {
+            eventually(|| is_indexed().then_some(()));
+            (0..2).for_each(|_| assert_eq!(each(&screen(), "/id"), ids, "{name}"));
+        };
+        check_when_indexed(&[]);
+        let mut wanted = lookout(name, "refer");
+        wanted["documents"] = json!([]);
+        let created = ann.call("Lookouts/Create", json!({"lookout": wanted}));
+        let id = created["id"].as_str().unwrap();
+        assert_eq!(each(&screen(), "/id"), [id], "{name}");
+        check_when_indexed(&[id]);
+    };
+    let mut cluster = Cluster::with_groups(1, Default::default(), 8);
+    check(&cluster, NAME);
+    cluster.power_cut();
+    cluster.power_on();
+    check(&cluster, "Ottilie Vandermolen");
+    let cluster = Cluster::start().behind_a_port();
+    cluster.wait_for_all_groups();
+    check(&cluster, NAME);
 }

@@ -144,6 +144,11 @@ fn a_query_without_a_document_is_not_cleared_if_a_revoked_visa_cannot_be_decrypt
     assert!(gaps.iter().any(|gap| gap.as_str().unwrap().starts_with("document: ")), "{verdict}");
 }
 
+fn with_all_records_on_node_1(is_sharded: bool) -> Cluster {
+    let cluster = Cluster::at_level(Level::NEWEST);
+    if is_sharded { cluster.grown(0, 1) } else { cluster }
+}
+
 /// Asserts that a lane did not clear its first traveller, because of a record that it could not read.
 #[track_caller]
 fn assert_unreadable(answer: &Value) {
@@ -212,13 +217,12 @@ fn a_lane_does_not_clear_whoever_shows_an_unreadable_visa() {
 }
 
 #[test]
-fn an_unreadable_admission_holds_up_only_a_visa_whose_entries_are_counted() {
-    for dataset in [Dataset::Bci, Dataset::Niis] {
-        let cluster = Cluster::at_level(Level::NEWEST);
+fn a_lane_does_not_clear_a_visitor_whose_admission_is_damaged() {
+    for (dataset, is_sharded) in [(Dataset::Bci, false), (Dataset::Niis, false), (Dataset::Niis, true)] {
+        let cluster = with_all_records_on_node_1(is_sharded);
         let issued = Day(noon(&cluster).0 - 10);
         let (ann, omar) = (User::of(&cluster, "ann", "CBP"), national("Omar Haddad", "JOR"));
         ann.issue_visa("N4471902", issued, "two");
-        ann.issue_visa("N5500001", issued, "multiple");
         let visa = || ann.examined(&omar, VISA)["travellers"][0]["visa"].take();
         eventually(|| (visa()["state"] == "valid").then_some(()));
         let encounter = ann.examined(&omar, VISA)["encounter"].take();
@@ -236,13 +240,23 @@ fn an_unreadable_admission_holds_up_only_a_visa_whose_entries_are_counted() {
             damage(&cluster, dataset, &decided["cases"][0]["id"]);
         }
         assert_unreadable(&ann.examined(&omar, VISA));
-        assert_eq!(ann.examined(&omar, "N5500001:USA")["advice"], "go");
+        let other = json!({"name": "Mina Rao", "birth_date": "1990-02-03", "document": "Z7654321:IND"});
+        assert_eq!(ann.at_the_lane(&other)["advice"], "go");
     }
 }
 
 #[test]
 fn a_lane_does_not_clear_a_traveller_whose_denied_boarding_is_unreadable() {
-    let cluster = Cluster::at_level(Level::NEWEST);
+    damaged_denial_is_not_cleared(with_all_records_on_node_1(false));
+}
+
+/// Such a lane goes on without a group that does not answer.
+#[test]
+fn a_lane_of_a_sharded_cluster_does_not_take_a_damaged_row_for_a_silent_group() {
+    damaged_denial_is_not_cleared(with_all_records_on_node_1(true));
+}
+
+fn damaged_denial_is_not_cleared(cluster: Cluster) {
     let ann = User::of(&cluster, "ann", "CBP");
     let entry = ann.announce_arjun("Z1234567");
     ann.await_boarding(&entry, "board");

@@ -114,7 +114,11 @@ impl CaseWalk<'_> {
         if !self.records.contains_key(&key) {
             let (mut wanted, ahead) = (vec![key], self.taken.clamp(AHEAD_MIN, CHUNK));
             wanted.extend(self.rows.iter().take(ahead).map(|it| (it.dataset, it.id, None)));
-            let records = self.service.store.get_many(&wanted).await?;
+            let records = match self.service.store.get_many(&wanted).await {
+                // The damaged record may be one of the others.
+                Err(error) if error.is_storage_failure() => self.service.store.get_many(&[key]).await?,
+                records => records?,
+            };
             self.records = wanted.into_iter().zip(records).collect();
         }
         Ok(self.records.remove(&key).flatten())

@@ -166,17 +166,19 @@ impl ManifestReader {
         unreadable.into_values().next().map_or(Ok(readable), Err)
     }
 
-    /// Like [`Self::flight_entries`], but continues after an entry that cannot be decrypted.
+    /// Like [`Self::flight_entries`], but continues after an entry that is damaged or cannot be decrypted.
     #[doc(hidden)]
     pub async fn try_flight_entries(&self, admitted: &Admitted, flight: RecordId) -> Result<FlightEntries> {
         let (mut walk, mut entries) = (self.walk_listing(admitted, Listing::Entries(flight)), FlightEntries::default());
         walk.slots = Some([flight.slot()].into_iter().collect());
         while let Some(row) = walk.next_row().await? {
-            let Some(record) = walk.record(row).await? else { continue };
-            let id = record.header.id;
-            match self.open_apis_record::<Passenger>(Some(record)) {
+            let entry = match walk.record(row).await {
+                Err(error) if error.is_storage_failure() => Err(error),
+                record => self.open_apis_record::<Passenger>(record?),
+            };
+            match entry {
                 Ok(entry) => entries.readable.extend(entry),
-                Err(error) => entries.unreadable.extend([(id, error)]),
+                Err(error) => entries.unreadable.extend([(row.id, error)]),
             }
         }
         Ok(entries)

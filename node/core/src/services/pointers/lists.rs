@@ -117,7 +117,7 @@ impl Pointers {
                 Ok(parts) => merge(&mut all, parts),
                 Err(error) => {
                     tracing::debug!(%group, code = error.code(), "an inspection lacks a group");
-                    reach.missing.insert(group);
+                    reach.note_failure(group, &error);
                 }
             }
         }

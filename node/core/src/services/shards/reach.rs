@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use model::base::ids::{GroupId, RecordId};
@@ -60,6 +61,8 @@ pub struct Reach {
     /// The time limit for reads from other nodes. None if the cluster has no layout (partial replication), because
     /// every read is local then.
     until: Option<Instant>,
+    /// Shared by the clones, with which a request reads further pages.
+    met_damage: Arc<AtomicBool>,
 }
 
 /// Whether a group's leader was heard recently.
@@ -94,8 +97,14 @@ impl Shards {
     /// Determines which groups a request can read, and for how long: `wait` plus network latency, but no longer than
     /// `time_for_reads` allows.
     pub fn reach(&self, admitted: &Admitted, wait: Duration) -> Result<Reach, ApiError> {
-        let mut reach =
-            Reach { routing: self.routing()?, missing: BTreeSet::new(), may_defer: false, fresh: None, until: None };
+        let mut reach = Reach {
+            routing: self.routing()?,
+            missing: BTreeSet::new(),
+            may_defer: false,
+            fresh: None,
+            until: None,
+            met_damage: Arc::default(),
+        };
         let Some(layout) = self.groups.layout()? else { return Ok(reach) };
         let (mut distance, mut oldest, mut farthest) = (Duration::ZERO, Duration::ZERO, Duration::ZERO);
         for (group, heard) in Group::staleness_of_each(reach.routing.shares().map(Share::group)) {
@@ -126,6 +135,17 @@ impl Shards {
 impl Reach {
     pub fn is_sharded(&self) -> bool {
         self.until.is_some()
+    }
+
+    /// Leaves out a group whose read has failed.
+    pub(crate) fn note_failure(&mut self, group: GroupId, error: &ApiError) {
+        self.missing.insert(group);
+        self.met_damage.fetch_or(error.is_storage_failure(), Ordering::Relaxed);
+    }
+
+    /// Whether a read failed on a damaged row. A recheck would fail on it too, so the lane cannot defer that read.
+    pub(crate) fn met_damage(&self) -> bool {
+        self.met_damage.load(Ordering::Relaxed)
     }
 
     /// Runs `work`, and cancels it when the time limit passes.

@@ -109,6 +109,7 @@ impl<'a> Gathered<'a> {
     fn note_result<T>(&mut self, result: Result<T, ApiError>) -> Option<T> {
         self.is_complete &= result.is_ok();
         self.has_failed |= result.is_err();
+        self.has_unreadable |= result.as_ref().is_err_and(ApiError::is_storage_failure);
         result.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a traveller's stays")).ok()
     }
 

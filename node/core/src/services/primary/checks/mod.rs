@@ -19,7 +19,7 @@ use proto::v1 as message;
 use crate::gate::Admitted;
 use crate::services::crossings::padding::Tick;
 use crate::services::primary::authenticity::Checked;
-use crate::services::primary::checks::report::{Finding, Report};
+use crate::services::primary::checks::report::{Finding, Gap, Report};
 use crate::services::primary::lane::Party;
 use crate::services::primary::round::Round;
 use crate::services::search::GroupResults;
@@ -89,6 +89,12 @@ impl Checks {
         run_each(before, inspection, &mut report).await;
         let mut header = inspection.admitted.event(EventKind::Inspect);
         run_each(after, inspection, &mut report).await;
+        if inspection.round.reach.met_damage() {
+            // The party's lists are read together, so the row may be about any of them.
+            for (position, _) in (1_u16..).zip(&inspection.party.travellers) {
+                report.add(position, Finding::Unchecked(Gap::Unreadable));
+            }
+        }
         let mut prepared = None;
         if let Some(mut tick) = tick {
             prepared = Box::pin(partners.prepare(inspection, &mut tick)).await;

@@ -1,6 +1,6 @@
 //! Compares an import with what its source holds. Previews and imports share this, so that they count alike.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
 use model::base::codec;
@@ -24,7 +24,6 @@ use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
 use proto::convert::papers::paper_from;
 use proto::v1 as message;
-use raft::routing::Share;
 
 use crate::imports::{ActiveImport, Content, Entry, ImportKind};
 use crate::sources::runs::SourceRuns;
@@ -159,28 +158,9 @@ impl SourceRuns {
         ids: &[RecordId],
     ) -> Result<Vec<Option<StoredRecord>>, ApiError> {
         match running.import_kind {
-            ImportKind::Lookouts => self.stored_lookouts(ids),
+            ImportKind::Lookouts => ids.iter().map(|id| self.store.watched(*id, None)).collect(),
             _ => self.newest_records(ids).await,
         }
-    }
-
-    /// Reads lookouts from this node's copies, with one view of each group.
-    fn stored_lookouts(&self, ids: &[RecordId]) -> Result<Vec<Option<StoredRecord>>, ApiError> {
-        let (routing, mut records) = (self.shards.routing()?, vec![None; ids.len()]);
-        let mut positions = BTreeMap::<GroupId, (&Share, Vec<usize>)>::new();
-        for (at, id) in ids.iter().enumerate() {
-            let share = routing.holder(id.slot())?;
-            positions.entry(share.id()).or_insert((share, Vec::new())).1.push(at);
-        }
-        for (share, held) in positions.into_values() {
-            share.read_watch(|state| {
-                for at in held {
-                    records[at] = state.record(DATASET, ids[at])?;
-                }
-                Ok(())
-            })?;
-        }
-        Ok(records)
     }
 
     pub(super) fn body(&self, record: &StoredRecord) -> Result<Body, ApiError> {

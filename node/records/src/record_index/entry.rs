@@ -1,7 +1,5 @@
 //! What is indexed of each kind of record.
 
-use std::sync::LazyLock;
-
 use model::access::labels::Labels;
 use model::base::codec;
 use model::base::date::BirthDate;
@@ -108,8 +106,8 @@ impl Content {
 
 /// Whether an encoded lookout contains the label of an address. If not, it need not be decoded.
 fn may_have_address(encoded: &[u8]) -> bool {
-    static LABEL: LazyLock<String> = LazyLock::new(|| addresses::note(""));
-    let label = LABEL.as_bytes();
+    let label = addresses::note("");
+    let label = label.as_bytes();
     // The first byte is compared apart, which spares a call at nearly every position.
     encoded.windows(label.len()).any(|window| window.first() == label.first() && window == label)
 }

@@ -8,6 +8,8 @@ use crate::types::Config;
 
 /// The message that callers see for a storage failure.
 pub(crate) const STORAGE_FAILED: &str = "a node's storage failed: see its log";
+/// Why a call failed if no peer served it, and the storage of at least one failed.
+pub(crate) const NO_INTACT_COPY: &str = "no replica that answered could read its storage: see their logs";
 
 /// Why a replica has stopped, without the keys and paths that a storage failure names.
 pub(crate) fn cause_of(fatal: &Fatal<Config>) -> String {
@@ -49,6 +51,16 @@ impl GroupError {
     /// Whether the write may have taken place.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Self::Unknown { .. })
+    }
+
+    /// Whether a store could not return a row, here or on other nodes, as opposed to a group being out of reach.
+    #[doc(hidden)]
+    pub fn is_storage_failure(&self) -> bool {
+        match self {
+            Self::Storage(error) => !matches!(error, StorageError::NotMirrored(_) | StorageError::Archive(_)),
+            Self::Unavailable { reason, .. } => reason == NO_INTACT_COPY,
+            _ => false,
+        }
     }
 
     /// This error's text, for use as the cause of another error. A storage failure names keys and paths, so its details

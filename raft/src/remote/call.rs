@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
 use super::{DECISION_COPIES, Host, LANE_CHECK, LANE_PROBE};
-use crate::error::GroupError;
+use crate::error::{GroupError, NO_INTACT_COPY, STORAGE_FAILED};
 use crate::group::Group;
 use crate::mirror::{CHECKED_PULL, PULL, STATION_PULL};
 
@@ -82,6 +82,10 @@ impl Group {
             match ended.and_then(|it| accept(&it)) {
                 Ok(answer) => return Ok(answer),
                 Err(error) if super::archive::is_archive_fault(&error) => cause = Some(error),
+                // Errors cross the network as text.
+                Err(GroupError::Unavailable { reason, .. }) if reason == STORAGE_FAILED => {
+                    cause = Some(self.unavailable(NO_INTACT_COPY));
+                }
                 Err(error) => tracing::debug!(call = call.name, %error, "a peer did not serve a call"),
             }
         }

@@ -13,7 +13,6 @@ use model::command::people::shown::{AGENCY_BUDGET_SPENT, BUDGET_SPENT};
 use model::command::signed::SignatureFault;
 use proto::metadata;
 use raft::error::GroupError;
-use raft::storage::StorageError;
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Status};
 
@@ -225,10 +224,9 @@ impl ApiError {
         )
     }
 
-    /// Whether this node's store could not return a row, as opposed to a group being out of reach.
+    /// See [`GroupError::is_storage_failure`].
     pub(crate) fn is_storage_failure(&self) -> bool {
-        matches!(self, Self::Group(GroupError::Storage(error))
-            if !matches!(error, StorageError::NotMirrored(_) | StorageError::Archive(_)))
+        matches!(self, Self::Group(error) if error.is_storage_failure())
     }
 
     /// The retry delay, if the only problem is load.

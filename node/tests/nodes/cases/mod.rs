@@ -33,6 +33,7 @@ mod stays;
 mod stays_kept;
 mod subscriptions;
 mod taken_back;
+mod unreadable;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{General, Supervisor};

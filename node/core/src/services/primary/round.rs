@@ -352,7 +352,11 @@ impl RoundReader {
             if let Some(rows) = stays.get_mut(crossings.len()) {
                 rows.has_gap = read.is_err() || !reach.missing.is_empty();
             }
-            let read = read.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a crossing history"));
+            match &read {
+                Err(error) if error.is_storage_failure() => reach.note_damage(error),
+                Err(error) => tracing::debug!(code = error.code(), "cannot read a crossing history"),
+                Ok(()) => {}
+            }
             if read.is_err() && reach.may_defer && missing.is_empty() {
                 missing.push("some crossings".into());
             }
@@ -387,13 +391,25 @@ impl RoundReader {
         // see a number that was removed from theirs.
         let earlier: &[Option<Vec<VisibleCrossing>>] = if list.is_by_document { &[] } else { earlier };
         let (mut limit, mut looked_at, mut is_all_hidden) = (list.limit, 0, false);
+        let mut decrypted = Ok(());
         loop {
             for record in listed.records {
                 let opened = match opened_as(&record, earlier) {
-                    Some(crossing) => Some(VisibleCrossing { header: record.header.clone(), crossing, stored: record }),
-                    None => self.crossings.open_crossing(admitted, Some(record), true).await?,
+                    Some(crossing) => {
+                        Ok(Some(VisibleCrossing { header: record.header.clone(), crossing, stored: record }))
+                    }
+                    None => self.crossings.open_crossing(admitted, Some(record), true).await,
                 };
-                let Some(mut seen) = opened else { continue };
+                let mut seen = match opened {
+                    Ok(Some(seen)) => seen,
+                    Ok(None) => continue,
+                    // Read on, because the next crossing may refer the traveller.
+                    Err(error) => {
+                        round.reach.note_damage(&error);
+                        decrypted = Err(error);
+                        continue;
+                    }
+                };
                 if !with_enhanced {
                     seen.crossing = seen.crossing.without_enhanced_document();
                     if let Some(document) = &seen.crossing.document
@@ -407,12 +423,12 @@ impl RoundReader {
                 }
                 found.extend((wanted.is(&seen.crossing) || wanted.is_respelt(&seen.crossing)).then_some(seen));
                 if found.len() == CROSSINGS_AT_THE_LANE_MAX {
-                    return Ok(());
+                    return decrypted;
                 }
             }
             looked_at += limit;
             if listed.continues_after.is_none() || is_all_hidden || looked_at >= LIST_LOOKED_AT_MAX {
-                return Ok(());
+                return decrypted;
             }
             limit = (2 * limit).min(FURTHER_MAX);
             let next_page = List { after: listed.continues_after, limit, ..list.clone() };

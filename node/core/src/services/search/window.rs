@@ -18,8 +18,7 @@ const WINDOW_MIN: Duration = Duration::from_millis(1);
 /// Added for each further name unit and each document, so that a caller cannot fill the window up to its edge with them.
 const WINDOW_STEP: Duration = Duration::from_micros(250);
 /// The window also lasts this many times as long as it took to prepare the query. That reads no record, and a slow
-/// machine, cold caches or load slow it down as they do the work on hidden records, which takes two to
-/// three times as long.
+/// machine, cold caches or load slow it down as they do the work on hidden records.
 const PREPARATIONS: u32 = 5;
 /// The most that the preparation adds.
 const PREPARATIONS_MAX: Duration = Duration::from_millis(8);

@@ -140,10 +140,19 @@ impl Reach {
     /// Leaves out a group whose read has failed.
     pub(crate) fn note_failure(&mut self, group: GroupId, error: &ApiError) {
         self.missing.insert(group);
-        self.met_damage.fetch_or(error.is_storage_failure(), Ordering::Relaxed);
+        if error.is_storage_failure() {
+            self.note_damage(error);
+        }
     }
 
-    /// Whether a read failed on a damaged row. A recheck would fail on it too, so the lane cannot defer that read.
+    /// Notes a row that is damaged, or a record that cannot be decrypted.
+    pub(crate) fn note_damage(&self, error: &ApiError) {
+        if !self.met_damage.swap(true, Ordering::Relaxed) {
+            tracing::warn!(%error, "a lane cannot read a record");
+        }
+    }
+
+    /// Whether a record was unreadable. A recheck would fail on it too, so the lane cannot defer that read.
     pub(crate) fn met_damage(&self) -> bool {
         self.met_damage.load(Ordering::Relaxed)
     }

@@ -1,11 +1,13 @@
 //! Records that are damaged or cannot be decrypted.
 
-use model::base::codec;
-use model::base::ids::RecordId;
+use model::base::codec::{self, Stored};
+use model::base::ids::{GroupId, RecordId};
+use model::cluster::island::SpooledEvent;
 use model::cluster::level::Level;
+use model::keys::seal::Sealed;
 use model::storage::Slotted;
 use model::storage::tables::RECORDS;
-use raft::storage::Op;
+use raft::storage::{Engine, Op, keys};
 
 use super::admission::{admit, national};
 use super::offline::island;
@@ -24,6 +26,26 @@ enum Fault {
     Key,
 }
 
+impl Fault {
+    /// The row of a value with this fault.
+    fn row<T: Stored>(self, mut value: T, sealed: fn(&mut T) -> &mut Sealed) -> Vec<u8> {
+        match self {
+            Self::Checksum => {}
+            Self::Ciphertext => sealed(&mut value).ciphertext[0] ^= 1,
+            Self::Key => sealed(&mut value).key = u32::MAX,
+        }
+        let mut row = codec::encode(&value).unwrap();
+        if matches!(self, Self::Checksum) {
+            *row.last_mut().unwrap() ^= 1;
+        }
+        row
+    }
+}
+
+fn holder_of(cluster: &Cluster, id: RecordId) -> GroupId {
+    cluster.node(1).groups().routing().unwrap().holder(id.slot()).unwrap().id()
+}
+
 /// In an order in which one record can get them all.
 const FAULTS: [Fault; 3] = [Fault::Ciphertext, Fault::Key, Fault::Checksum];
 
@@ -35,29 +57,17 @@ fn damage(cluster: &Cluster, dataset: Dataset, id: &Value, fault: Fault) {
 /// Makes a record unreadable on those of `nodes` that have its row.
 fn damage_at(cluster: &Cluster, nodes: &[usize], dataset: Dataset, id: &Value, fault: Fault) {
     let id: RecordId = id.as_str().unwrap().parse().unwrap();
-    let group = cluster.node(1).groups().routing().unwrap().holder(id.slot()).unwrap().id();
-    let key = RECORDS.key(&(dataset, Slotted(id)));
-    let mut has_damaged = false;
+    let (group, key) = (holder_of(cluster, id), RECORDS.key(&(dataset, Slotted(id))));
     for &node in nodes {
-        let replica = cluster.group(node, group);
-        cluster.run(node, async |_| replica.linearize(DEADLINE).await.unwrap());
-        if replica.is_mirror() {
-            continue;
-        }
-        let mut record = replica.read(|state| state.record(dataset, id)).unwrap().unwrap();
-        match fault {
-            Fault::Checksum => {}
-            Fault::Ciphertext => record.sealed.ciphertext[0] ^= 1,
-            Fault::Key => record.sealed.key = u32::MAX,
-        }
-        let mut row = codec::encode(&record).unwrap();
-        if matches!(fault, Fault::Checksum) {
-            *row.last_mut().unwrap() ^= 1;
-        }
-        replica.machine().store().write(vec![Op::Put(key.clone(), row)]).unwrap();
-        has_damaged = true;
+        cluster.run(node, async |_| cluster.group(node, group).linearize(DEADLINE).await.unwrap());
     }
-    assert!(has_damaged, "none of the nodes has the record");
+    let replicas = Vec::from_iter(nodes.iter().map(|node| cluster.group(*node, group)).filter(|it| !it.is_mirror()));
+    assert!(!replicas.is_empty(), "none of the nodes has the record");
+    for replica in replicas {
+        let record = replica.read(|state| state.record(dataset, id)).unwrap().unwrap();
+        let row = fault.row(record, |it| &mut it.sealed);
+        replica.machine().store().write(vec![Op::Put(key.clone(), row)]).unwrap();
+    }
 }
 
 #[test]
@@ -232,10 +242,60 @@ fn a_lane_does_not_clear_a_traveller_whose_recent_refusal_is_unreadable() {
 #[test]
 fn a_refusal_behind_a_crossing_that_cannot_be_decrypted_still_refers() {
     let cluster = with_all_records_on_node_1(true);
+    // With one passport, the lane could read intact copies from its history row.
+    let (ann, omar) = (User::of(&cluster, "ann", "CBP"), |passport| traveller("Omar Haddad", passport));
+    ann.cross(&omar("G1234567"), "refused");
+    damage(&cluster, Dataset::Bci, &ann.cross(&omar("G7777777"), "departed"), Fault::Ciphertext);
+    eventually(|| has_reason(&ann.at_the_lane(&omar("G5550123")), "recent-refusal").then_some(()));
+}
+
+#[test]
+fn asking_again_does_not_clear_a_traveller_once_a_damaged_row_has_stopped_its_group() {
+    let mut cluster = Cluster::at_level(Level::NEWEST).grown(2, 0).behind_a_port();
     let (ann, omar) = (User::of(&cluster, "ann", "CBP"), traveller("Omar Haddad", "G1234567"));
+    let refusal = ann.cross(&omar, "refused");
+    damage(&cluster, Dataset::Bci, &refusal, Fault::Checksum);
+    eventually(|| (ann.advice(&omar) == "ask-again").then_some(()));
+
+    let group = holder_of(&cluster, refusal.as_str().unwrap().parse().unwrap());
+    cluster.lose(group);
+    let ann = User::of(&cluster, "ann", "CBP");
+    let lacks_the_group = |answer: &Value| answer.to_string().contains(&group.to_string());
+    let other = eventually(|| Some(ann.at_the_lane(&traveller("Mina Rao", "G7654321"))).filter(lacks_the_group));
+    assert_eq!(other["advice"], "go", "{other}");
+    assert_unreadable(&ann.at_the_lane(&omar));
+}
+
+#[test]
+fn an_offline_port_does_not_clear_a_traveller_whose_undelivered_refusal_is_unreadable() {
+    let (cluster, session) = island(true);
+    let (ann, omar) = (User(&cluster, session.for_purpose("primary")), traveller("Omar Haddad", "G1234567"));
     ann.cross(&omar, "refused");
-    damage(&cluster, Dataset::Bci, &ann.cross(&omar, "departed"), Fault::Ciphertext);
-    eventually(|| has_reason(&ann.at_the_lane(&omar), "recent-refusal").then_some(()));
+    let devices = Vec::from_iter(cluster.spools.iter().map(|spool| spool.log().unwrap()));
+    let mut events = Vec::new();
+    let mut keep = |key: &[u8], row: &[u8]| {
+        events.push((key.to_vec(), codec::decode::<SpooledEvent>(row).unwrap()));
+        true
+    };
+    devices[0].scan(&keys::spooled(0), &keys::spooled(u64::MAX), &mut keep).unwrap();
+    let mina = traveller("Mina Rao", "G7654321");
+    ann.cross(&mina, "refused");
+
+    for fault in FAULTS {
+        let rows =
+            events.iter().map(|(key, it)| Op::Put(key.clone(), fault.row(it.clone(), |it| &mut it.event.payload)));
+        let rows = Vec::from_iter(rows);
+        devices[0].write(rows.clone()).unwrap();
+        if matches!(fault, Fault::Checksum) {
+            let intact = events.iter().map(|(key, it)| Op::Put(key.clone(), codec::encode(it).unwrap()));
+            devices[1].write(intact.collect()).unwrap();
+            assert!(has_reason(&ann.at_the_lane(&omar), "recent-refusal"));
+        }
+        devices[1].write(rows).unwrap();
+        assert_unreadable(&ann.at_the_lane(&omar));
+        assert!(has_reason(&ann.at_the_lane(&mina), "recent-refusal"), "{fault:?}");
+        assert_eq!(ann.advice(&traveller("Leo Okafor", "G5550123")), "go", "{fault:?}");
+    }
 }
 
 #[test]

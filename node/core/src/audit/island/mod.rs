@@ -299,13 +299,13 @@ impl Island {
     }
 
     /// The spooled decisions with a token, newest first.
-    pub(crate) async fn decisions(&self, token: Token, limit: usize) -> Result<Vec<EventDraft>, StorageError> {
+    pub(crate) async fn decisions(&self, token: Token, limit: usize) -> Vec<Result<EventDraft, StorageError>> {
         let sequences = self.0.spools.decisions().newest(token, limit);
         let mut events = Vec::new();
         for sequence in sequences {
-            events.extend(self.0.spools.event(sequence).await?);
+            events.extend(self.0.spools.event(sequence).await.transpose());
         }
-        Ok(events)
+        events
     }
 
     /// Makes an event durable in both spools. The receipt is its position in the chain.

@@ -119,11 +119,19 @@ impl Spools {
 
     /// One event, from either device; None once it has been uploaded.
     pub async fn event(&self, sequence: u64) -> Result<Option<EventDraft>> {
-        let (usable, mut found, mut scanned) = (self.usable.lock().await, None, Ok(()));
-        for device in usable.iter() {
-            scanned = scanned.and(scan(&**device, sequence, sequence + 1, |_, spooled, _| found = Some(spooled.event)));
+        let mut missed = Ok(None);
+        for device in self.usable.lock().await.iter() {
+            let decode = |row: Vec<u8>| codec::decode::<SpooledEvent>(&row).map_err(unencodable);
+            match device.get(&keys::spooled(sequence)).and_then(|row| row.map(decode).transpose()) {
+                Ok(Some(spooled)) => return Ok(Some(spooled.event)),
+                Ok(None) => {}
+                Err(error) => {
+                    tracing::error!(%error, "an event in a spool is damaged");
+                    missed = Err(error);
+                }
+            }
         }
-        if found.is_some() { Ok(found) } else { scanned.map(|()| None) }
+        missed
     }
 
     /// A device's contents, latest time and marks. None if it is new.

@@ -223,10 +223,11 @@ impl OfflineDecisions {
         key: PendingKey<'_>,
         limit: usize,
     ) -> Result<(Vec<Pending>, bool), ApiError> {
-        let (token, mut found) = (self.pending_token(key), Vec::new());
+        let (token, mut opened) = (self.pending_token(key), Vec::new());
         if let Some(island) = &self.island {
-            for event in island.decisions(token, limit).await? {
-                found.push(Pending::open(&self.records, event.header, &event.payload)?);
+            for event in island.decisions(token, limit).await {
+                let open = |event: EventDraft| Pending::open(&self.records, event.header, &event.payload);
+                opened.push(event.map_err(ApiError::from).and_then(open));
                 consume_budget().await;
             }
         }
@@ -236,11 +237,30 @@ impl OfflineDecisions {
             calls.push(reach.within(query_log(log, admitted.on_island, query)));
         }
         for answer in join_all(calls).await {
-            let (leaves, more) = if reach.is_sharded() { answer.unwrap_or((Vec::new(), true)) } else { answer? };
-            is_incomplete |= more;
-            for (leaf, stored) in leaves {
-                found.push(self.pending_in(leaf, &stored)?);
-                consume_budget().await;
+            match answer {
+                Ok((leaves, more)) => {
+                    is_incomplete |= more;
+                    for (leaf, stored) in leaves {
+                        opened.push(self.pending_in(leaf, &stored));
+                        consume_budget().await;
+                    }
+                }
+                Err(error) if error.is_storage_failure() => opened.push(Err(error)),
+                Err(_) if reach.is_sharded() => is_incomplete = true,
+                Err(error) => return Err(error),
+            }
+        }
+        let mut found = Vec::new();
+        for decision in opened {
+            match (decision, key) {
+                (Ok(decision), _) => found.push(decision),
+                (Err(error), PendingKey::Request(_)) => return Err(error),
+                // One unreadable decision must not hold up the whole port. Its travellers' own keys find it.
+                (Err(_), PendingKey::Port { .. } | PendingKey::Encounter(_)) => is_incomplete = true,
+                (Err(error), PendingKey::Traveller(_)) => {
+                    reach.note_damage(&error);
+                    is_incomplete = true;
+                }
             }
         }
         Ok((found, is_incomplete))

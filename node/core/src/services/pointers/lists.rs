@@ -21,7 +21,7 @@ use crate::records::{DATASET, batches};
 use crate::runtime::error::{ApiError, Result};
 use crate::services::crossings::padding::Padding;
 use crate::services::crossings::sight::hides_owners;
-use crate::services::shards::reach::Reach;
+use crate::services::shards::reach::{Reach, out_of_reach};
 
 /// The longest round trip over which a small cluster's pointers are followed. Two of them fit well into one tick.
 const NEAR: Duration = Duration::from_millis(5);
@@ -97,10 +97,17 @@ impl Pointers {
         if reading.lists.is_empty() {
             return all;
         }
+        let mut damage = None;
         if let Some(covered) = self.may_follow(reach, reading).then(|| self.covered(&routing)).flatten() {
             match reach.within_half(Box::pin(follow(&routing, &covered, reading))).await {
-                Ok(found) => return found,
-                Err(error) => tracing::debug!(code = error.code(), "an inspection asks every group"),
+                Ok(found) => {
+                    self.damaged.forget(reading.lists);
+                    return found;
+                }
+                Err(error) => {
+                    tracing::debug!(code = error.code(), "an inspection asks every group");
+                    damage = Some(error).filter(ApiError::is_storage_failure);
+                }
             }
         }
         let (has_level, mut called, mut calls) = (self.has_level(), Vec::new(), Vec::new());
@@ -117,11 +124,26 @@ impl Pointers {
                 Ok(parts) => merge(&mut all, parts),
                 Err(error) => {
                     tracing::debug!(%group, code = error.code(), "an inspection lacks a group");
-                    reach.note_failure(group, &error);
+                    reach.missing.insert(group);
+                    damage = Some(error).filter(ApiError::is_storage_failure).or(damage);
                 }
             }
         }
+        self.track_damage(reach, reading.lists, damage);
         all
+    }
+
+    /// Tells `reach` if lists lack a group, and a read of them has met a damaged row since they were last read in full.
+    fn track_damage(&self, reach: &Reach, lists: &[List], damage: Option<ApiError>) {
+        match (reach.missing.first(), damage) {
+            (None, _) => self.damaged.forget(lists),
+            (Some(_), Some(error)) => {
+                self.damaged.remember(lists);
+                reach.note_damage(&error);
+            }
+            (Some(group), None) if self.damaged.has_any(lists) => reach.note_damage(&out_of_reach(*group)),
+            (Some(_), None) => {}
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 //! lane ask a fixed number of groups (decision 86). This module decides which pointers a record has, sends them to
 //! their slots, and tracks which groups are *covered*, that is, have current pointers.
 
+mod damaged;
 mod demand;
 pub mod keeper;
 pub mod lists;
@@ -32,6 +33,7 @@ use raft::outbox::of_the_cluster;
 use raft::routing::{Routing, Share};
 use tokio::time::{Instant, sleep, timeout};
 
+use self::damaged::DamagedLists;
 use self::demand::Demand;
 use crate::records::{CROSSINGS, Records, batches};
 use crate::runtime::error::{ApiError, Result};
@@ -68,11 +70,13 @@ pub struct Pointers {
     above_groups: usize,
     demand: Demand,
     known: Mutex<Option<Known>>,
+    damaged: DamagedLists,
 }
 
 impl Pointers {
     pub fn new(groups: Groups, records: Records, above_groups: usize) -> Self {
-        Self { groups, records, above_groups, demand: Demand::default(), known: Mutex::default() }
+        let (demand, known, damaged) = Default::default();
+        Self { groups, records, above_groups, demand, known, damaged }
     }
 
     /// Whether following pointers costs less than asking every group.

@@ -137,14 +137,6 @@ impl Reach {
         self.until.is_some()
     }
 
-    /// Leaves out a group whose read has failed.
-    pub(crate) fn note_failure(&mut self, group: GroupId, error: &ApiError) {
-        self.missing.insert(group);
-        if error.is_storage_failure() {
-            self.note_damage(error);
-        }
-    }
-
     /// Notes a row that is damaged, or a record that cannot be decrypted.
     pub(crate) fn note_damage(&self, error: &ApiError) {
         if !self.met_damage.swap(true, Ordering::Relaxed) {

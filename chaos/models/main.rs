@@ -5,7 +5,7 @@
 //! only grows, so a sent message may arrive at any time, any number of times or never. Each model has variants with an
 //! injected mistake, which the checker must find; otherwise the model proves nothing.
 //!
-//! `cargo test --release -p chaos --test models -- --nocapture` prints how many states were explored, and a
+//! `cargo test --profile optimised -p chaos --test models -- --nocapture` prints how many states were explored, and a
 //! counterexample for each mistake.
 
 mod island;

@@ -329,7 +329,7 @@ fn run_seeds(
     print_line(&totals.line())?;
     for seed in &failed {
         print_line(&format!(
-            "seed {seed} FAILED; replay it with: cargo run --release -p chaos -- replay {seed} --verbose"
+            "seed {seed} FAILED; replay it with: cargo run --profile optimised -p chaos -- replay {seed} --verbose"
         ))?;
     }
     Ok(failed.is_empty())
@@ -368,7 +368,7 @@ fn report(first_seed: u64, only: Selection, seeds: u64) -> Result<bool> {
     only.seeds(first_seed, seeds).filter_map(|seed| ledger.passed(seed)).for_each(|outcome| totals.add(outcome));
     if totals.seeds == 0 {
         print_line(
-            "this program has passed none of these seeds yet; run them first: cargo run --release -p chaos -- run --seeds 500",
+            "this program has passed none of these seeds yet; run them first: cargo run --profile optimised -p chaos -- run --seeds 500",
         )?;
         return Ok(false);
     }

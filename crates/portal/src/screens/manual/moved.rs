@@ -31,6 +31,7 @@ const MOVED: &[(&str, &str)] = &[
     ("integrate/grpc-and-rust.md", "integrate/api-keys.md"),
     ("integrate/interfaces.md", "integrate/partners.md"),
     ("interfaces.md", "integrate/partners.md"),
+    ("internals/decisions/0122-profile-guided-build.md", "internals/decisions/0122-one-shipped-build.md"),
     ("internals/guarantees.md", "internals/architecture.md"),
     ("islands.md", "operate/offline-ports.md"),
     ("keys.md", "security/certificates.md"),

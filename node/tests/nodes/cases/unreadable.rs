@@ -2,7 +2,7 @@
 
 use model::base::codec::{self, Stored};
 use model::base::ids::{GroupId, RecordId};
-use model::cluster::island::SpooledEvent;
+use model::cluster::island::{SpooledEvent, carries_decision};
 use model::cluster::level::Level;
 use model::keys::seal::Sealed;
 use model::storage::Slotted;
@@ -10,7 +10,7 @@ use model::storage::tables::RECORDS;
 use raft::storage::{Engine, Op, keys};
 
 use super::admission::{admit, national};
-use super::offline::island;
+use super::offline::{island, isolate, reconnect, status_when};
 use super::stays::{VISA, has_reason, noon};
 use super::*;
 use crate::cluster::{DEADLINE, eventually};
@@ -266,18 +266,70 @@ fn asking_again_does_not_clear_a_traveller_once_a_damaged_row_has_stopped_its_gr
     assert_unreadable(&ann.at_the_lane(&omar));
 }
 
+/// The events in the first spool, with their keys.
+fn spooled(cluster: &Cluster) -> Vec<(Vec<u8>, SpooledEvent)> {
+    let mut events = Vec::new();
+    let mut keep = |key: &[u8], row: &[u8]| {
+        events.push((key.to_vec(), codec::decode::<SpooledEvent>(row).unwrap()));
+        true
+    };
+    cluster.spools[0].log().unwrap().scan(&keys::spooled(0), &keys::spooled(u64::MAX), &mut keep).unwrap();
+    events
+}
+
+/// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
+/// the keys that release fec49ebf wrote.
+fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
+    let (mut cluster, session) = island(true);
+    let session = session.for_purpose("primary");
+    User(&cluster, session.clone()).cross(traveller, "refused");
+    let mut events = spooled(&cluster);
+    let at = events.iter().rposition(|(_, it)| carries_decision(&it.event.header)).unwrap();
+    let later = Vec::from_iter(events.drain(at + 1..).map(|(key, _)| Op::Delete(key)));
+    let (key, mut refusal) = events.pop().unwrap();
+    refusal.event.tokens.drain(..refusal.event.tokens.len() - 3);
+    let row = fault.row(refusal, |it| &mut it.event.payload);
+    for device in cluster.spools.iter().map(|spool| spool.log().unwrap()) {
+        device.write([later.clone(), vec![Op::Put(key.clone(), row.clone())]].concat()).unwrap();
+        cluster.run(1, async |_| device.sync().await.unwrap());
+    }
+    cluster.cut_off(cluster.serving(1));
+    (cluster, session)
+}
+
+#[test]
+fn a_restarted_offline_port_does_not_clear_a_traveller_whose_undelivered_refusal_is_unreadable() {
+    let omar = traveller("Omar Haddad", "G1234567");
+    for fault in FAULTS {
+        let (mut cluster, session) = stopped_with_a_damaged_refusal(&omar, fault);
+        cluster.restart(cluster.serving(1));
+        status_when(&cluster, |it| !it.connected && it.spools == "ready");
+        let (ann, query) = (User(&cluster, session), json!({"lane": "1", "travellers": [omar]}));
+        assert_unreadable(&eventually(|| ann.try_call("Primary/Inspect", query.clone()).ok()));
+        // Lookouts still refer, and decisions are still recorded.
+        assert_eq!(ann.advice(&json!({"name": "Ivo Brandt"})), "refer");
+        let mina = traveller("Mina Rao", "G7654321");
+        ann.cross(&mina, "refused");
+        assert!(has_reason(&ann.at_the_lane(&mina), "recent-refusal"), "{fault:?}");
+    }
+}
+
+#[test]
+fn the_loss_of_the_last_spooled_event_is_an_incident_and_does_not_affect_the_next_outage() {
+    let (mut cluster, session) = stopped_with_a_damaged_refusal(&traveller("Omar Haddad", "G1234567"), Fault::Checksum);
+    reconnect(&mut cluster);
+    status_when(&cluster, |it| it.episodes.iter().any(|it| it.incidents == 1 && it.closed_by == "spools-damaged"));
+    isolate(&mut cluster, true);
+    assert_eq!(User(&cluster, session).advice(&traveller("Mina Rao", "G7654321")), "go");
+}
+
 #[test]
 fn an_offline_port_does_not_clear_a_traveller_whose_undelivered_refusal_is_unreadable() {
     let (cluster, session) = island(true);
     let (ann, omar) = (User(&cluster, session.for_purpose("primary")), traveller("Omar Haddad", "G1234567"));
     ann.cross(&omar, "refused");
     let devices = Vec::from_iter(cluster.spools.iter().map(|spool| spool.log().unwrap()));
-    let mut events = Vec::new();
-    let mut keep = |key: &[u8], row: &[u8]| {
-        events.push((key.to_vec(), codec::decode::<SpooledEvent>(row).unwrap()));
-        true
-    };
-    devices[0].scan(&keys::spooled(0), &keys::spooled(u64::MAX), &mut keep).unwrap();
+    let events = spooled(&cluster);
     let mina = traveller("Mina Rao", "G7654321");
     ann.cross(&mina, "refused");
 

@@ -39,6 +39,11 @@ impl Decisions {
         request_token(event).is_some_and(|token| self.newest(token, 1).is_empty())
     }
 
+    /// Whether a decision is no copy.
+    pub fn is_own(&self, sequence: u64) -> bool {
+        self.own.contains(&sequence)
+    }
+
     /// The sequence of this node's newest decision; 0 if there is none.
     pub fn last_own(&self) -> u64 {
         self.own.last().copied().unwrap_or_default()

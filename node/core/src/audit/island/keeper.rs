@@ -30,6 +30,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 const MARK_EVERY: Duration = Duration::from_secs(10);
 /// The deadline of a call to the audit group.
 const DEADLINE: Duration = Duration::from_secs(3);
+/// The code of the closing event that follows lost events.
+const DAMAGED: &str = "spools-damaged";
 
 impl Island {
     /// Drafts an event about the island itself.
@@ -112,7 +114,10 @@ impl Island {
 
     /// Returns whether there was anything to upload.
     async fn upload_next_batch(&self) -> Result<bool, ApiError> {
-        let Some((events, last)) = self.0.spools.oldest().await? else { return Ok(false) };
+        let (waiting, _) = self.spooled();
+        let Some((events, last)) = self.0.spools.oldest().await? else {
+            return if waiting > 0 { self.close_after_lost_events().await } else { Ok(false) };
+        };
         if planted(KnownBug::SpoolForgottenUntaken) {
             self.0.spools.forget(last).await;
         }
@@ -123,6 +128,17 @@ impl Island {
         }
         self.0.spools.forget(last).await;
         Ok(true)
+    }
+
+    /// The audit group learns of lost events only from a later one, so this appends one. Returns false if the spools
+    /// are closed.
+    async fn close_after_lost_events(&self) -> Result<bool, ApiError> {
+        let mut is_open = self.0.is_open.lock().await;
+        let closing = self.own_event(EventKind::IslandClose, Some(DAMAGED));
+        let closing = closing.ok_or_else(|| ApiError::Internal("cannot record the gap in the spools".into()))?;
+        let is_appended = self.0.spools.append(vec![closing]).await.is_ok();
+        *is_open &= !is_appended;
+        Ok(is_appended)
     }
 
     /// Sends events to the audit group, or to that of the restored cluster.

@@ -103,6 +103,14 @@ pub struct Waiting {
     done: oneshot::Sender<Result<Receipt, Closed>>,
 }
 
+/// A decision in the spools.
+pub(crate) struct SpooledDecision {
+    pub event: Result<EventDraft, StorageError>,
+    /// Whether its travellers' keys certainly find it. One from before a restart, or from another node, may have been
+    /// made by a release that wrote no such keys.
+    pub has_traveller_keys: bool,
+}
+
 /// An island's dependencies.
 pub struct Dependencies {
     pub groups: Groups,
@@ -299,13 +307,22 @@ impl Island {
     }
 
     /// The spooled decisions with a token, newest first.
-    pub(crate) async fn decisions(&self, token: Token, limit: usize) -> Vec<Result<EventDraft, StorageError>> {
-        let sequences = self.0.spools.decisions().newest(token, limit);
-        let mut events = Vec::new();
+    pub(crate) async fn decisions(&self, token: Token, limit: usize) -> Vec<SpooledDecision> {
+        let spools = &self.0.spools;
+        let sequences = spools.decisions().newest(token, limit);
+        let mut decisions = Vec::new();
         for sequence in sequences {
-            events.extend(self.0.spools.event(sequence).await.transpose());
+            let is_own = spools.decisions().is_own(sequence);
+            let has_traveller_keys = is_own && spools.standing().is_new(sequence);
+            let event = spools.event(sequence).await.transpose();
+            decisions.extend(event.map(|event| SpooledDecision { event, has_traveller_keys }));
         }
-        events
+        decisions
+    }
+
+    /// Whether an event that awaits upload is unreadable in both spools. It may have been any decision.
+    pub(crate) fn has_lost_event(&self) -> bool {
+        self.0.spools.standing().has_lost_event()
     }
 
     /// Makes an event durable in both spools. The receipt is its position in the chain.

@@ -4,7 +4,7 @@
 //!
 //! If a device fails, the node gives no more offline answers, but keeps running.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_util::future::try_join_all;
@@ -55,6 +55,10 @@ pub struct Standing {
     /// The audit group has every event up to this position.
     base: Place,
     tail: Place,
+    /// The sequence of the last event that was there when they were loaded.
+    loaded: u64,
+    /// The sequence of the last event that neither device could read then; 0 if there was none.
+    lost: u64,
     /// The latest time stored in them.
     pub newest: UnixMillis,
     /// Oldest first.
@@ -66,6 +70,25 @@ impl Standing {
     pub fn waiting(&self) -> u64 {
         self.tail.sequence.saturating_sub(self.base.sequence)
     }
+
+    /// Whether one of those events is lost, so that nothing is known about it.
+    pub fn has_lost_event(&self) -> bool {
+        self.lost > self.base.sequence
+    }
+
+    /// Whether an event was appended since the spools were loaded.
+    pub fn is_new(&self, sequence: u64) -> bool {
+        sequence > self.loaded
+    }
+}
+
+/// What a device holds.
+struct Contents {
+    spool: Spool,
+    newest: UnixMillis,
+    marks: Vec<Mark>,
+    /// The sequence of its last unreadable row; 0 if there is none.
+    last_damaged: u64,
 }
 
 /// The spools of one node.
@@ -88,15 +111,27 @@ fn own_time(event: &EventDraft) -> UnixMillis {
     UnixMillis(if is_copy(&event.header) { 0 } else { event.header.at_ms })
 }
 
-/// A device's events in a range of sequences. An unreadable event becomes a gap.
-fn scan(device: &dyn Store, from: u64, to: u64, mut visit: impl FnMut(SpoolEntry, SpooledEvent, usize)) -> Result<()> {
-    device.scan(&keys::spooled(from), &keys::spooled(to), &mut |_, value| {
+/// Visits a device's events in a range of sequences. An unreadable event becomes a gap. Returns the sequence of the last
+/// such event, or 0.
+fn scan(device: &dyn Store, from: u64, to: u64, mut visit: impl FnMut(SpoolEntry, SpooledEvent, usize)) -> Result<u64> {
+    let mut last_damaged = 0;
+    device.scan(&keys::spooled(from), &keys::spooled(to), &mut |key, value| {
         match codec::decode::<SpooledEvent>(value).and_then(|event| Ok((event.entry()?, event))) {
             Ok((entry, event)) => visit(entry, event, value.len()),
-            Err(error) => tracing::error!(%error, "an event in a spool is damaged"),
+            Err(error) => {
+                tracing::error!(%error, "an event in a spool is damaged");
+                last_damaged = key.last_chunk().map_or(last_damaged, |sequence| u64::from_be_bytes(*sequence));
+            }
         }
         true
-    })
+    })?;
+    Ok(last_damaged)
+}
+
+/// The last sequence after `base` and up to `tail` that no spool has; 0 if there is none.
+fn last_gap(spools: &[Spool], base: Place, tail: Place) -> u64 {
+    let held = BTreeSet::from_iter(spools.iter().flat_map(|it| &it.entries).map(|entry| entry.before.sequence + 1));
+    (base.sequence + 1..=tail.sequence).rev().find(|sequence| !held.contains(sequence)).unwrap_or_default()
 }
 
 impl Spools {
@@ -104,7 +139,7 @@ impl Spools {
     pub fn new(cluster: ClusterId, node: NodeId, devices: Vec<Arc<dyn Store>>) -> Self {
         let begin = Place::begin(node);
         let (closed, newest, marks) = (Some(Closed::NoSpool), UnixMillis(0), Vec::new());
-        let standing = Mutex::new(Standing { closed, base: begin, tail: begin, newest, marks });
+        let standing = Mutex::new(Standing { closed, base: begin, tail: begin, loaded: 0, lost: 0, newest, marks });
         Self { owner: (cluster, node), devices, standing, decisions: Mutex::default(), usable: Default::default() }
     }
 
@@ -134,8 +169,8 @@ impl Spools {
         missed
     }
 
-    /// A device's contents, latest time and marks. None if it is new.
-    fn read(&self, device: &dyn Store) -> Result<Option<(Spool, UnixMillis, Vec<Mark>)>> {
+    /// None if the device is new.
+    fn read(&self, device: &dyn Store) -> Result<Option<Contents>> {
         let head = device.get(keys::SPOOL_HEAD)?.and_then(|bytes| codec::decode::<Head>(&bytes).ok());
         if let Some((cluster, node)) = head.as_ref().map(|head| head.owner).filter(|owner| *owner != self.owner) {
             let reason = format!("it belongs to node {node} of cluster {cluster}");
@@ -143,7 +178,7 @@ impl Spools {
             return Err(StorageError::Broken { what: "reading a spool", place: "--spool-dir".into(), reason, remedy });
         }
         let (mut entries, mut newest) = (Vec::new(), UnixMillis(0));
-        scan(device, 0, u64::MAX, |entry, spooled, _| {
+        let last_damaged = scan(device, 0, u64::MAX, |entry, spooled, _| {
             entries.push(entry);
             self.decisions().add(entry.before.sequence + 1, &spooled.event);
             newest = newest.max(own_time(&spooled.event));
@@ -153,7 +188,7 @@ impl Spools {
             return Ok(None);
         };
         let (head_newest, marks) = head.map(|head| (head.newest, head.marks)).unwrap_or_default();
-        Ok(Some((Spool { base, entries }, newest.max(head_newest), marks)))
+        Ok(Some(Contents { spool: Spool { base, entries }, newest: newest.max(head_newest), marks, last_damaged }))
     }
 
     /// Reads the devices and completes the shorter spool from the longer. Two new spools start at `tip`, the end of the
@@ -171,7 +206,7 @@ impl Spools {
                 Err(error) => tracing::error!(%error, "a spool cannot be used"),
             }
         }
-        let Some(base) = contents.iter().flatten().map(|(spool, ..)| spool.base).max().or(tip) else {
+        let Some(base) = contents.iter().flatten().map(|it| it.spool.base).max().or(tip) else {
             self.standing().closed = Some(if usable.len() == 1 { Closed::OneSpool } else { Closed::NoSpool });
             return;
         };
@@ -179,14 +214,25 @@ impl Spools {
         // uploaded.
         let base = base.max(self.standing().base);
         self.decisions().forget(base.sequence);
-        let newest = contents.iter().flatten().map(|(_, newest, _)| *newest).max().unwrap_or_default();
-        let marks =
-            contents.iter().flatten().map(|(.., marks)| marks).max_by_key(|marks| marks.last().map(|mark| mark.at));
+        let newest = contents.iter().flatten().map(|it| it.newest).max().unwrap_or_default();
+        let marks = contents.iter().flatten().map(|it| &it.marks).max_by_key(|marks| marks.last().map(|mark| mark.at));
         let marks = marks.cloned().unwrap_or_default();
-        let mut spools: Vec<Spool> =
-            contents.into_iter().map(|it| it.map_or(Spool::at(base), |(spool, ..)| spool)).collect();
-        let tail = spools.iter().map(Spool::tail).max().unwrap_or(base).max(base);
-        let mut standing = Standing { closed: None, base, tail, newest, marks };
+        let last_damaged = contents.iter().flatten().map(|it| it.last_damaged).max().unwrap_or_default();
+        let mut spools: Vec<Spool> = contents.into_iter().map(|it| it.map_or(Spool::at(base), |it| it.spool)).collect();
+        let mut tail = spools.iter().map(Spool::tail).max().unwrap_or(base).max(base);
+        if last_damaged > tail.sequence {
+            // The next event must not replace it. Its hash is unknown, so the audit group will record a gap.
+            tail = Place { sequence: last_damaged, head: Default::default() };
+        }
+        let (loaded, lost) = (tail.sequence, last_gap(&spools, base, tail));
+        if lost > 0 {
+            tracing::error!(
+                event = "alarm",
+                sequence = lost,
+                "an event is unreadable in both spools; lanes clear nobody"
+            );
+        }
+        let mut standing = Standing { closed: None, base, tail, loaded, lost, newest, marks };
         let repair = async {
             let closed = complete(&usable, &mut spools)?;
             // Also sync what a killed process left unsynced, because it is uploaded next.

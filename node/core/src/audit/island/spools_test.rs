@@ -61,6 +61,27 @@ async fn a_corrupt_or_replaced_device_is_restored_from_the_other() {
 }
 
 #[tokio::test]
+async fn an_event_that_is_unreadable_on_both_devices_counts_as_lost_until_a_later_one_is_uploaded() {
+    for lost in 1..=3 {
+        let ([first, second], _) = three_events().await;
+        let damage = |engine: &MemoryEngine| {
+            engine.log().expect("opens").write(vec![Op::Put(keys::spooled(lost), vec![0])]).expect("writes");
+        };
+        damage(&first);
+        assert!(!loaded(&[&first, &second], None).await.standing().has_lost_event(), "{lost}");
+
+        [&first, &second].into_iter().for_each(damage);
+        let next = loaded(&[&first, &second], None).await.append(vec![event(4)]).await.expect("appends")[0];
+        assert_eq!(next.sequence, 4, "it does not replace event {lost}");
+        let spools = loaded(&[&first, &second], None).await;
+        assert!(spools.standing().has_lost_event(), "{lost}");
+        assert_eq!(held(&spools).await, Vec::from_iter((1..=4).filter(|it| *it != lost)));
+        spools.forget(next).await;
+        assert!(!spools.standing().has_lost_event(), "{lost}");
+    }
+}
+
+#[tokio::test]
 async fn two_new_devices_wait_for_the_audit_group_and_one_of_another_node_is_left_alone() {
     let (first, second) = (MemoryEngine::default(), MemoryEngine::default());
     let spools = loaded(&[&first, &second], None).await;

@@ -2,10 +2,10 @@
 //! delivered to its records group (design decision 77).
 
 pub mod late_hits;
+mod lookup;
 
 use std::sync::Arc;
 
-use futures_util::future::join_all;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, ReleasedBy, Term, Verdict};
 use model::audit::groups::FIRST;
 use model::audit::leaf::StoredLeaf;
@@ -23,17 +23,15 @@ use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
 use raft::remote::{CopyOutcome, DecisionCopies, Query};
-use tokio::task::coop::consume_budget;
 
 use crate::audit::Pipeline;
 use crate::audit::island::{DECISION_TOKENS, ISLAND_AFTER, Island};
 use crate::gate::Admitted;
-use crate::records::lane_queries::{PendingDecisions, bytes_max};
 use crate::records::store::RecordStore;
 use crate::records::{CROSSINGS, Records, crypto_error};
 use crate::runtime::error::{ApiError, AuditError};
 use crate::services::shards::Shards;
-use crate::services::shards::reach::{LANE_WAIT, Reach, is_up, out_of_reach};
+use crate::services::shards::reach::{LANE_WAIT, is_up, out_of_reach};
 
 /// The size limit of a decision's event. The event must fit one upload to the audit log, and the records in it must fit
 /// one command.
@@ -212,58 +210,6 @@ impl OfflineDecisions {
         Ok(is_reused.then(|| {
             Refusal::new(RefusalCode::RequestIdReused, "this request id was used for another change; make a new one")
         }))
-    }
-
-    /// The newest pending decisions in this node's spools and in the audit logs, and whether some may be missing. The
-    /// same decision may appear twice.
-    pub(super) async fn pending_decisions(
-        &self,
-        admitted: &Admitted,
-        reach: &Reach,
-        key: PendingKey<'_>,
-        limit: usize,
-    ) -> Result<(Vec<Pending>, bool), ApiError> {
-        let (token, mut opened) = (self.pending_token(key), Vec::new());
-        if let Some(island) = &self.island {
-            for event in island.decisions(token, limit).await {
-                let open = |event: EventDraft| Pending::open(&self.records, event.header, &event.payload);
-                opened.push(event.map_err(ApiError::from).and_then(open));
-                consume_budget().await;
-            }
-        }
-        let (mut calls, mut is_incomplete) = (Vec::new(), false);
-        for log in self.lane_logs() {
-            let query = PendingDecisions { token, limit, bytes: bytes_max(log) };
-            calls.push(reach.within(query_log(log, admitted.on_island, query)));
-        }
-        for answer in join_all(calls).await {
-            match answer {
-                Ok((leaves, more)) => {
-                    is_incomplete |= more;
-                    for (leaf, stored) in leaves {
-                        opened.push(self.pending_in(leaf, &stored));
-                        consume_budget().await;
-                    }
-                }
-                Err(error) if error.is_storage_failure() => opened.push(Err(error)),
-                Err(_) if reach.is_sharded() => is_incomplete = true,
-                Err(error) => return Err(error),
-            }
-        }
-        let mut found = Vec::new();
-        for decision in opened {
-            match (decision, key) {
-                (Ok(decision), _) => found.push(decision),
-                (Err(error), PendingKey::Request(_)) => return Err(error),
-                // One unreadable decision must not hold up the whole port. Its travellers' own keys find it.
-                (Err(_), PendingKey::Port { .. } | PendingKey::Encounter(_)) => is_incomplete = true,
-                (Err(error), PendingKey::Traveller(_)) => {
-                    reach.note_damage(&error);
-                    is_incomplete = true;
-                }
-            }
-        }
-        Ok((found, is_incomplete))
     }
 
     /// The decision in a leaf of a log that this node leads.

@@ -81,12 +81,11 @@ impl HistoryCheck {
         self.gate.with_function(admitted, Function::CrossingRecord)?;
         let list = |refers| {
             let key = PendingKey::Port { port: &admitted.caller.port, refers };
-            self.pending.pending_decisions(admitted, reach, key, PENDING_MAX)
+            self.pending.pending_history(admitted, reach, key, PENDING_MAX)
         };
         let (referrals, others) = Box::pin(join(list(true), list(false))).await;
         let mut newest = Newest { decisions: Vec::new(), is_truncated: false };
-        for list in [referrals, others] {
-            let (decisions, more) = list.unwrap_or((Vec::new(), true));
+        for (decisions, more) in [referrals, others] {
             newest.is_truncated |= more || decisions.len() >= PENDING_MAX;
             newest.decisions.extend(decisions);
         }
@@ -107,8 +106,8 @@ impl HistoryCheck {
         let ways = Vec::from_iter(wanted.iter().flat_map(|it| it.ways()));
         let mut by_key = Vec::new();
         for way in ways.iter().filter(|_| admitted.on_island || newest.is_truncated) {
-            let found = self.pending.pending_decisions(admitted, reach, PendingKey::Traveller(way), PENDING_MAX).await;
-            by_key.extend(found.into_iter().flat_map(|(decisions, _)| decisions));
+            by_key
+                .extend(self.pending.pending_history(admitted, reach, PendingKey::Traveller(way), PENDING_MAX).await.0);
         }
         // A node cannot always tell which documents are enhanced ones, so a caller who may not see those is not told of
         // any document that was shown at another port.

@@ -252,6 +252,11 @@ cases:
       portcullis_portal_lane_checks_total{job="portal-portcullis",outcome="rejected"}: 0+5x30
       portcullis_portal_lane_checks_total{job="portal-portcullis",outcome="unanswered"}: 0x9 10+10x20
     fires: {8: [], 14: [PortalUnanswered critical]}
+  a lane meets an unreadable record, one delivery fails, and then a decision stays undelivered:
+    series:
+      'portcullis_node_condition{code="record-unreadable",severity="degraded"}': _x5 1x10 stale
+      'portcullis_node_condition{code="decision-unreadable",severity="degraded"}': _x20 1 stale _x8 1x20
+    fires: {3: [], 8: [RecordUnreadable critical], 14: [RecordUnreadable critical], 20: [], 23: [], 40: [RecordUnreadable critical]}
   one node misses the portal, then all do, and the refresh stops:
     series:
       portcullis_parts_running{kind="portal"}: 2x4 0x9 1x40

@@ -239,7 +239,7 @@ groups:
           summary: "{{ $labels.instance }} has rebuilt its damaged {{ $labels.store }} of {{ $labels.group }}."
           runbook: docs/operate/runbooks.md#portcullisstorerepaired
       - alert: PortcullisNodeCondition
-        expr: portcullis_node_condition{code!="self-test-failed"} == 1
+        expr: portcullis_node_condition{code!~"self-test-failed|record-unreadable|decision-unreadable"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -314,6 +314,14 @@ groups:
         annotations:
           summary: "Records of {{ $labels.group }} cannot be decrypted on {{ $labels.instance }}."
           runbook: docs/operate/runbooks.md#portcullisdatadamaged
+      # A single failed delivery raises its condition for only a minute.
+      - alert: PortcullisRecordUnreadable
+        expr: portcullis_node_condition{code=~"record-unreadable|decision-unreadable"} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has met data that it cannot read or decrypt: {{ $labels.code }}."
+          runbook: docs/operate/runbooks.md#portcullisrecordunreadable
       - alert: PortcullisNoBackup
         expr: count by (job) (portcullis_ready) unless on (job) time() - portcullis_backup_timestamp_seconds < 3600
         for: 30m

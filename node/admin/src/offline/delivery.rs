@@ -138,7 +138,10 @@ impl IslandService {
                 Ok((pending, None)) => concluded.push((leaf, pending)),
                 Ok((_, refusal)) => leaves.push((leaf, refusal)),
                 // The decision stays in the backlog, and does not block the others.
-                Err(ApiError::Internal(reason)) => tracing::error!(leaf, reason, "an offline decision cannot be read"),
+                Err(ApiError::Internal(reason)) => {
+                    self.metrics.unreadable.note_decision();
+                    tracing::error!(log = %audit.id(), leaf, reason, "an offline decision cannot be read");
+                }
                 Err(error) if is_sharded => tracing::warn!(leaf, %error, "a decision is not delivered yet"),
                 Err(error) => return Err(error),
             }

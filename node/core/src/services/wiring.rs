@@ -476,6 +476,7 @@ impl Core {
             health: self.health.clone(),
             searcher: self.searcher.clone(),
             documents: self.documents.clone(),
+            unreadable: parts.metrics.unreadable.clone(),
         };
         SelfTest::new(subject, node, parts.work, parts.metrics.self_test.clone())
     }

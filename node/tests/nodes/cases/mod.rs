@@ -34,6 +34,7 @@ mod stays_kept;
 mod subscriptions;
 mod taken_back;
 mod unreadable;
+mod unreadable_alerts;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{General, Supervisor};

@@ -17,7 +17,7 @@ use crate::cluster::{DEADLINE, eventually};
 
 /// How a record becomes unreadable.
 #[derive(Debug, Clone, Copy)]
-enum Fault {
+pub(super) enum Fault {
     /// Its row fails the checksum.
     Checksum,
     /// Its row is intact, but its ciphertext was altered.
@@ -50,7 +50,7 @@ fn holder_of(cluster: &Cluster, id: RecordId) -> GroupId {
 const FAULTS: [Fault; 3] = [Fault::Ciphertext, Fault::Key, Fault::Checksum];
 
 /// Makes a record unreadable on every node that has its row.
-fn damage(cluster: &Cluster, dataset: Dataset, id: &Value, fault: Fault) {
+pub(super) fn damage(cluster: &Cluster, dataset: Dataset, id: &Value, fault: Fault) {
     damage_at(cluster, &cluster.running(), dataset, id, fault);
 }
 
@@ -215,7 +215,7 @@ fn a_port_does_not_take_a_row_that_is_damaged_on_every_replica_for_a_silent_grou
 
 impl User<'_> {
     /// Records a crossing, and returns its id.
-    fn cross(&self, traveller: &Value, disposition: &str) -> Value {
+    pub(super) fn cross(&self, traveller: &Value, disposition: &str) -> Value {
         let decision = json!({"traveller": traveller, "disposition": disposition});
         let direction = if disposition == "departed" { "outbound" } else { "inbound" };
         let request =
@@ -279,7 +279,7 @@ fn spooled(cluster: &Cluster) -> Vec<(Vec<u8>, SpooledEvent)> {
 
 /// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
 /// the keys that release fec49ebf wrote.
-fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
+pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
     let (mut cluster, session) = island(true);
     let session = session.for_purpose("primary");
     User(&cluster, session.clone()).cross(traveller, "refused");

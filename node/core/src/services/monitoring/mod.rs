@@ -9,6 +9,7 @@ mod record_index;
 mod scans;
 mod self_test;
 mod trust;
+mod unreadable;
 
 use std::time::Duration;
 
@@ -38,6 +39,8 @@ pub use record_index::RecordIndexMetrics;
 pub use self_test::SelfTestMetrics;
 #[doc(hidden)]
 pub use trust::TrustMetrics;
+#[doc(hidden)]
+pub use unreadable::UnreadableData;
 
 const REFERENCE_HEAD: &str = "\
 # Metrics
@@ -87,6 +90,8 @@ pub struct Metrics {
     pub trust: TrustMetrics,
     #[doc(hidden)]
     pub self_test: SelfTestMetrics,
+    #[doc(hidden)]
+    pub unreadable: UnreadableData,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -150,6 +155,7 @@ impl Metrics {
             lanes: lanes::LaneMetrics::new(&registry)?,
             trust: TrustMetrics::new(&registry)?,
             self_test: SelfTestMetrics::new(&registry)?,
+            unreadable: UnreadableData::default(),
             looks_back: registry
                 .gauge("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: registry.counter_vec(

@@ -186,7 +186,10 @@ impl Inspector {
         admitted: &Admitted,
         answer: Result<Released<message::InspectResponse>, ApiError>,
     ) -> Result<Released<message::InspectResponse>, ApiError> {
-        answer.inspect(|released| self.requests.metrics.lanes.inspected(&admitted.caller.port, released.body()))
+        answer.inspect(|released| {
+            self.requests.metrics.lanes.inspected(&admitted.caller.port, released.body());
+            self.requests.metrics.unreadable.note_answer(released.body());
+        })
     }
 
     /// Counts the verdict that an inspection has once no partner is pending. `first` is its state without partners.

@@ -40,7 +40,7 @@ use crate::runtime::env::{BoxFuture, Work};
 use crate::runtime::error::ApiError;
 use crate::screening::query::Rules;
 use crate::services::documents::DocumentLookup;
-use crate::services::monitoring::{HeardParts, SelfTestMetrics};
+use crate::services::monitoring::{HeardParts, SelfTestMetrics, UnreadableData};
 use crate::services::search::Searcher;
 use crate::services::shards::health::Health;
 pub use finding::Finding;
@@ -90,12 +90,15 @@ pub(crate) struct Subject {
     pub health: Arc<Health>,
     pub searcher: Arc<Searcher>,
     pub documents: Arc<DocumentLookup>,
+    pub unreadable: UnreadableData,
 }
 
 /// This node's self-test.
 pub struct SelfTest {
     /// Not tested, but sent with this node's report.
     pub heard_parts: HeardParts,
+    /// Likewise only reported.
+    unreadable: UnreadableData,
     groups: Groups,
     replicas: Replicas,
     records: Records,
@@ -119,10 +122,11 @@ pub struct SelfTest {
 impl SelfTest {
     /// Creates the self-test, and registers it to answer other nodes' requests.
     pub(crate) fn new(subject: Subject, node: &Caller, work: Work, metrics: SelfTestMetrics) -> Arc<Self> {
-        let Subject { groups, replicas, records, tables, health, searcher, documents } = subject;
+        let Subject { groups, replicas, records, tables, health, searcher, documents, unreadable } = subject;
         let grants = Arc::new(Grants::none(node.user.clone(), node.agency.clone()));
         let this = Arc::new(Self {
             heard_parts: HeardParts::default(),
+            unreadable,
             groups,
             replicas,
             records,

@@ -71,6 +71,7 @@ impl SelfTest {
             next_step,
         };
         let mut conditions = Vec::from_iter(self.groups.router().conditions().into_iter().map(raised));
+        conditions.extend(self.unreadable.conditions(Instant::now()));
         let doubted = self.groups.routing().ok().and_then(|routing| self.replicas.doubted(&routing));
         conditions.extend(doubted.and_then(|(doubt, _)| of_doubt(doubt)));
         let (is_ready, results) = (self.health.ready(), self.results());

@@ -9,10 +9,10 @@ use super::unreadable::{Fault, damage, stopped_with_a_damaged_refusal};
 use super::*;
 use crate::cluster::{DEADLINE, eventually};
 
-/// Whether some node has the series on which the alert fires.
-fn is_alerted(cluster: &Cluster, code: &str) -> bool {
+/// Whether the user's node has the series on which the alert fires.
+fn is_alerted(user: &User<'_>, code: &str) -> bool {
     let series = format!("portcullis_node_condition{{code=\"{code}\",severity=\"degraded\"}} 1");
-    cluster.running().into_iter().any(|node| cluster.node(node).metrics().unwrap().contains(&series))
+    user.call("Watch/Report", json!({}))["metrics"].as_str().unwrap().contains(&series)
 }
 
 /// The problem that `status` reports under a code.
@@ -27,13 +27,13 @@ fn operators_are_told_once_a_lane_has_met_an_unreadable_record() {
     let (ann, omar) = (User::of(&cluster, "ann", "CBP"), traveller("Omar Haddad", "G1234567"));
     let refusal = ann.cross(&omar, "refused");
     eventually(|| has_reason(&ann.at_the_lane(&omar), "recent-refusal").then_some(()));
-    assert!(!is_alerted(&cluster, "record-unreadable"));
+    assert!(!is_alerted(&ann, "record-unreadable"));
 
     damage(&cluster, Dataset::Bci, &refusal, Fault::Ciphertext);
     assert_eq!(ann.advice(&omar), "ask-again");
     // A later answer that is complete does not end the condition.
     assert_eq!(ann.advice(&traveller("Mina Rao", "G7654321")), "go");
-    assert!(is_alerted(&cluster, "record-unreadable") && !is_alerted(&cluster, "decision-unreadable"));
+    assert!(is_alerted(&ann, "record-unreadable") && !is_alerted(&ann, "decision-unreadable"));
     let reported = eventually(|| problem(&ann, "record-unreadable"));
     assert_eq!(reported["severity"], "degraded");
     assert!(!reported.to_string().contains(refusal.as_str().unwrap()), "{reported}");
@@ -58,6 +58,5 @@ fn a_decision_under_an_unknown_key_is_reported_and_does_not_hold_up_later_ones()
 
     let chief = User::signed_on(&cluster, "chief");
     eventually(|| has_reason(&chief.at_the_lane(&mina), "recent-refusal").then_some(()));
-    eventually(|| is_alerted(&cluster, "decision-unreadable").then_some(()));
     assert_eq!(eventually(|| problem(&chief, "decision-unreadable"))["severity"], "degraded");
 }

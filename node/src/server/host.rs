@@ -19,7 +19,7 @@ use node_core::cluster::scale::Replicas;
 use node_core::records::Records;
 use node_core::runtime::env::{BoxFuture, Work};
 use node_core::services::primary::relay::LaneRelay;
-use node_core::services::{offline, take_back};
+use node_core::services::take_back;
 use node_records::RecordIndexes;
 
 /// Every query that a peer may send.
@@ -87,7 +87,7 @@ impl Host for PeerHost {
     fn store_decision_copies(&self, from: NodeId, copies: DecisionCopies) -> BoxFuture<'_, CopyOutcome> {
         Box::pin(async move {
             match self.island.get() {
-                Some(island) => offline::store_copies(island, &self.records, from, copies).await,
+                Some(island) => island.store_copies(from, copies).await,
                 None => CopyOutcome::OtherPort,
             }
         })

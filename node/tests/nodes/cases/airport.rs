@@ -3,6 +3,7 @@
 use model::base::time::Clock;
 use raft::storage::memory::MemoryEngine;
 
+use super::unreadable::{Fault, assert_unreadable, damage_last_decision, shut_down};
 use super::*;
 use crate::cluster::people::Person;
 use crate::cluster::{DEADLINE, eventually};
@@ -136,4 +137,19 @@ fn a_served_port_keeps_its_sessions_and_shows_the_other_ports_refusals_to_those_
         cluster.call_json(officer.channel(), officer, "Primary/Inspect", request).unwrap()["verdict"]["reasons"].take()
     };
     assert_eq!([reasons(&ann), reasons(&bo)], [json!(["recent-refusal"]), json!([])]);
+}
+
+#[test]
+fn a_node_does_not_clear_the_traveller_of_a_copy_that_it_cannot_decrypt() {
+    let (mut airport, [first, second]) = (Airport::start(&[]), NODES);
+    airport.lose_the_link();
+    shut_down(&mut airport.cluster, second);
+    let refused = traveller("Rune Halvard", "P7654321");
+    airport.decide(first, &refused, "refused");
+    damage_last_decision(&airport.cluster, Fault::Key, |_| {});
+    airport.cluster.restart(second);
+    airport.await_status(second, |it| it["decisions_spooled"] == 1 && it["connected"] == false);
+    let inspect = |who: &Value| airport.call(second, "Primary/Inspect", json!({"lane": "2", "travellers": [who]}));
+    assert_unreadable(&inspect(&refused));
+    assert_eq!(inspect(&traveller("Leo Brandt", "S3456789"))["advice"], "go");
 }

@@ -1,5 +1,6 @@
 //! Records that are damaged or cannot be decrypted.
 
+use model::audit::event::EventDraft;
 use model::base::codec::{self, Stored};
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::island::{SpooledEvent, carries_decision};
@@ -13,6 +14,7 @@ use super::admission::{admit, national};
 use super::offline::{island, isolate, reconnect, status_when};
 use super::stays::{VISA, has_reason, noon};
 use super::*;
+use crate::cluster::people::Person;
 use crate::cluster::{DEADLINE, eventually};
 
 /// How a record becomes unreadable.
@@ -94,7 +96,7 @@ fn with_all_records_on_node_1(is_sharded: bool) -> Cluster {
 
 /// Asserts that a lane did not clear its first traveller, because of a record that it could not read.
 #[track_caller]
-fn assert_unreadable(answer: &Value) {
+pub(super) fn assert_unreadable(answer: &Value) {
     let line = json!("traveller 1: records: one that may concern this traveller could not be read");
     assert_eq!(answer["advice"], "ask-again", "{answer}");
     assert_eq!(answer["travellers"][0]["verdict"]["advice"], "ask-again", "{answer}");
@@ -277,23 +279,34 @@ fn spooled(cluster: &Cluster) -> Vec<(Vec<u8>, SpooledEvent)> {
     events
 }
 
-/// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
-/// the keys that release fec49ebf wrote.
-pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
-    let (mut cluster, session) = island(true);
-    let session = session.for_purpose("primary");
-    User(&cluster, session.clone()).cross(traveller, "refused");
-    let mut events = spooled(&cluster);
-    let at = events.iter().rposition(|(_, it)| carries_decision(&it.event.header)).unwrap();
-    let later = Vec::from_iter(events.drain(at + 1..).map(|(key, _)| Op::Delete(key)));
-    let (key, mut refusal) = events.pop().unwrap();
-    refusal.event.tokens.drain(..refusal.event.tokens.len() - 3);
-    let row = fault.row(refusal, |it| &mut it.event.payload);
-    for device in cluster.spools.iter().map(|spool| spool.log().unwrap()) {
-        device.write([later.clone(), vec![Op::Put(key.clone(), row.clone())]].concat()).unwrap();
+/// Changes the last event in the first node's spools, which must be a decision, and damages it in both.
+pub(super) fn damage_last_decision(cluster: &Cluster, fault: Fault, change: fn(&mut EventDraft)) {
+    let (key, mut decision) = spooled(cluster).pop().unwrap();
+    assert!(carries_decision(&decision.event.header), "{:?}", decision.event.header);
+    change(&mut decision.event);
+    let row = fault.row(decision, |it| &mut it.event.payload);
+    for device in cluster.spools[..2].iter().map(|spool| spool.log().unwrap()) {
+        device.write(vec![Op::Put(key.clone(), row.clone())]).unwrap();
         cluster.run(1, async |_| device.sync().await.unwrap());
     }
-    cluster.cut_off(cluster.serving(1));
+}
+
+/// Stops a node so that it keeps the sessions that it knows.
+pub(super) fn shut_down(cluster: &mut Cluster, node: usize) {
+    for group in cluster.node(node).groups().iter() {
+        cluster.run(1, async |_| group.machine().store().sync().await.unwrap());
+    }
+    cluster.cut_off(node);
+}
+
+/// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
+/// the keys that release fec49ebf wrote.
+fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
+    let (mut cluster, session) = island(true);
+    let (session, port) = (session.for_purpose("primary"), cluster.serving(1));
+    User(&cluster, session.clone()).cross(traveller, "refused");
+    damage_last_decision(&cluster, fault, |it| it.tokens = it.tokens.split_off(it.tokens.len() - 3));
+    shut_down(&mut cluster, port);
     (cluster, session)
 }
 

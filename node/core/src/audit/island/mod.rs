@@ -106,8 +106,8 @@ pub struct Waiting {
 /// A decision in the spools.
 pub(crate) struct SpooledDecision {
     pub event: Result<EventDraft, StorageError>,
-    /// Whether its travellers' keys certainly find it. One from before a restart, or from another node, may have been
-    /// made by a release that wrote no such keys.
+    /// Whether its travellers' keys certainly find it. One that this node made before a restart may be of a release
+    /// that wrote no such keys, and made no copies either.
     pub has_traveller_keys: bool,
 }
 
@@ -313,7 +313,7 @@ impl Island {
         let mut decisions = Vec::new();
         for sequence in sequences {
             let is_own = spools.decisions().is_own(sequence);
-            let has_traveller_keys = is_own && spools.standing().is_new(sequence);
+            let has_traveller_keys = !is_own || spools.standing().is_new(sequence);
             let event = spools.event(sequence).await.transpose();
             decisions.extend(event.map(|event| SpooledDecision { event, has_traveller_keys }));
         }

@@ -193,8 +193,10 @@ impl Island {
         (events, sequence)
     }
 
-    /// Spools the decisions of a neighbour that this node lacks, as events of its own.
-    pub(crate) async fn store_copies(&self, from: NodeId, copies: DecisionCopies) -> CopyOutcome {
+    /// Spools the decisions of a neighbour that this node lacks, as events of its own. That includes those that it
+    /// cannot decrypt, since lanes must not clear their travellers.
+    #[doc(hidden)]
+    pub async fn store_copies(&self, from: NodeId, copies: DecisionCopies) -> CopyOutcome {
         let (router, neighbours) = (self.0.dependencies.groups.router(), &self.0.neighbours);
         if router.presence().site.port != Some(copies.port) {
             return CopyOutcome::OtherPort;

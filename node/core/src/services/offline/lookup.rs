@@ -1,15 +1,24 @@
 //! Finds undelivered decisions in this node's spools and in the audit logs.
 
 use futures_util::future::join_all;
-use model::audit::event::EventDraft;
+use model::audit::event::EventHeader;
+use model::keys::seal::Sealed;
 use tokio::task::coop::consume_budget;
 
-use super::{OfflineDecisions, Pending, PendingKey, damaged, query_log};
+use super::{OfflineDecisions, Pending, PendingKey, damaged, event_in, query_log};
 use crate::audit::island::SpooledDecision;
 use crate::gate::Admitted;
 use crate::records::lane_queries::{PendingDecisions, bytes_max};
 use crate::runtime::error::ApiError;
 use crate::services::shards::reach::Reach;
+
+struct Sought<'a> {
+    key: PendingKey<'a>,
+    /// For the spools, and for each log.
+    limit: usize,
+    /// If given, the decisions of other agencies are left out, even if they cannot be decrypted.
+    agency: Option<&'a str>,
+}
 
 /// What a key leads to.
 #[derive(Default)]
@@ -18,6 +27,8 @@ struct Lookup {
     found: Vec<Pending>,
     /// Whether a log has more than it sent.
     has_more: bool,
+    /// Whether the limit was reached, counting the decisions that were left out.
+    is_full: bool,
     /// Why one of the key's decisions cannot be read.
     unreadable: Option<ApiError>,
     /// Whether a spooled decision cannot be read, and its travellers' keys may not find it.
@@ -27,9 +38,9 @@ struct Lookup {
 }
 
 impl Lookup {
-    fn add(&mut self, decision: Result<Pending, ApiError>) {
+    fn add(&mut self, decision: Result<Option<Pending>, ApiError>) {
         match decision {
-            Ok(decision) => self.found.push(decision),
+            Ok(decision) => self.found.extend(decision),
             Err(error) => self.unreadable = Some(error),
         }
     }
@@ -48,7 +59,7 @@ impl OfflineDecisions {
         key: PendingKey<'_>,
         limit: usize,
     ) -> Result<(Vec<Pending>, bool), ApiError> {
-        let lookup = self.look_up(admitted, reach, key, limit).await;
+        let lookup = self.look_up(admitted, reach, Sought { key, limit, agency: None }).await;
         let is_incomplete = lookup.is_incomplete();
         // One unreadable decision must not hold up the others.
         let unreadable = lookup.unreadable.filter(|_| matches!(key, PendingKey::Request(_)));
@@ -58,8 +69,8 @@ impl OfflineDecisions {
         }
     }
 
-    /// As `pending_decisions`, for a check of travellers. It never fails, because what it did find may refer them. It
-    /// notes in `reach` if a decision that may be about them is unreadable.
+    /// The same for a check of travellers, and of the caller's agency only. It never fails, because what it did find
+    /// may refer them. It notes in `reach` if a decision that may be about them is unreadable.
     pub(in crate::services) async fn pending_history(
         &self,
         admitted: &Admitted,
@@ -67,23 +78,30 @@ impl OfflineDecisions {
         key: PendingKey<'_>,
         limit: usize,
     ) -> (Vec<Pending>, bool) {
-        let lookup = self.look_up(admitted, reach, key, limit).await;
+        let sought = Sought { key, limit, agency: Some(admitted.caller.agency.as_str()) };
+        let lookup = self.look_up(admitted, reach, sought).await;
         match (&lookup.unreadable, key) {
             (Some(error), PendingKey::Traveller(_)) => reach.note_damage(error),
             _ if lookup.is_unattributed => reach.note_damage(&damaged("it is unreadable in both spools")),
             _ => {}
         }
-        let is_incomplete = lookup.is_incomplete();
+        let is_incomplete = lookup.is_full || lookup.is_incomplete();
         (lookup.found, is_incomplete)
     }
 
-    async fn look_up(&self, admitted: &Admitted, reach: &Reach, key: PendingKey<'_>, limit: usize) -> Lookup {
+    async fn look_up(&self, admitted: &Admitted, reach: &Reach, sought: Sought<'_>) -> Lookup {
+        let Sought { key, limit, agency } = sought;
         let (token, mut lookup) = (self.pending_token(key), Lookup::default());
+        let open = |event: Result<(EventHeader, Sealed), ApiError>| match event {
+            Ok((header, _)) if agency.is_some_and(|agency| header.agency != agency) => Ok(None),
+            event => event.and_then(|(header, payload)| Pending::open(&self.records, header, &payload)).map(Some),
+        };
         if let Some(island) = &self.island {
             lookup.is_unattributed = island.has_lost_event();
-            for SpooledDecision { event, has_traveller_keys } in island.decisions(token, limit).await {
-                let open = |event: EventDraft| Pending::open(&self.records, event.header, &event.payload);
-                let decision = event.map_err(ApiError::from).and_then(open);
+            let decisions = island.decisions(token, limit).await;
+            lookup.is_full = decisions.len() >= limit;
+            for SpooledDecision { event, has_traveller_keys } in decisions {
+                let decision = open(event.map(|it| (it.header, it.payload)).map_err(ApiError::from));
                 lookup.is_unattributed |= decision.is_err() && !has_traveller_keys;
                 lookup.add(decision);
                 consume_budget().await;
@@ -98,8 +116,9 @@ impl OfflineDecisions {
             match answer {
                 Ok((leaves, has_more)) => {
                     lookup.has_more |= has_more;
+                    lookup.is_full |= leaves.len() >= limit;
                     for (leaf, stored) in leaves {
-                        lookup.add(self.pending_in(leaf, &stored));
+                        lookup.add(open(event_in(leaf, stored)));
                         consume_budget().await;
                     }
                 }

@@ -11,7 +11,7 @@ use model::audit::groups::FIRST;
 use model::audit::leaf::StoredLeaf;
 use model::base::codec;
 use model::base::error::{Invalid, Refusal, RefusalCode};
-use model::base::ids::{NodeId, PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
+use model::base::ids::{PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
 use model::base::limits::{COMMAND_BYTES_MAX, REQUEST_ID_MEMORY_MS};
 use model::base::time::UnixMillis;
 use model::cluster::island::{AnnexedDecision, Closed, DEFERRED, LaneDecision};
@@ -22,7 +22,7 @@ use model::storage::tables::LEAVES;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
-use raft::remote::{CopyOutcome, DecisionCopies, Query};
+use raft::remote::Query;
 
 use crate::audit::Pipeline;
 use crate::audit::island::{DECISION_TOKENS, ISLAND_AFTER, Island};
@@ -57,17 +57,6 @@ impl Pending {
     }
 }
 
-/// Spools the decisions that another node of the port sends. One that cannot be read here is left to its sender, since
-/// it would fail every list that includes it.
-pub async fn store_copies(island: &Island, records: &Records, from: NodeId, mut copies: DecisionCopies) -> CopyOutcome {
-    copies.events.retain(|event| {
-        let unreadable =
-            |error: &ApiError| tracing::error!(event = "alarm", %from, %error, "the copy of a decision cannot be read");
-        Pending::open(records, event.header.clone(), &event.payload).inspect_err(unreadable).is_ok()
-    });
-    island.store_copies(from, copies).await
-}
-
 /// The lookup keys of pending decisions.
 #[derive(Clone, Copy)]
 pub enum PendingKey<'a> {
@@ -83,6 +72,11 @@ pub enum PendingKey<'a> {
 
 fn damaged(reason: impl std::fmt::Display) -> ApiError {
     ApiError::Internal(format!("an offline decision: {reason}"))
+}
+
+fn event_in(leaf: u64, stored: StoredLeaf) -> Result<(EventHeader, Sealed), ApiError> {
+    let header = stored.open(leaf).map_err(damaged)?.header;
+    Ok((header, stored.payload.ok_or_else(|| damaged("its payload is missing"))?))
 }
 
 /// Keeps the decisions of an offline port until they are delivered.
@@ -215,12 +209,8 @@ impl OfflineDecisions {
     /// The decision in a leaf of a log that this node leads.
     pub fn pending_at(&self, log: &Group, leaf: u64) -> Result<Pending, ApiError> {
         let stored = log.read(|state| LEAVES.get(state.0, &leaf))?;
-        self.pending_in(leaf, &stored.ok_or_else(|| damaged("its leaf is missing"))?)
-    }
-
-    fn pending_in(&self, leaf: u64, stored: &StoredLeaf) -> Result<Pending, ApiError> {
-        let payload = stored.payload.as_ref().ok_or_else(|| damaged("its payload is missing"))?;
-        Pending::open(&self.records, stored.open(leaf).map_err(damaged)?.header, payload)
+        let (header, payload) = event_in(leaf, stored.ok_or_else(|| damaged("its leaf is missing"))?)?;
+        Pending::open(&self.records, header, &payload)
     }
 
     /// The logs that can hold pending decisions and late hits. An island (a node that is cut off) uploads

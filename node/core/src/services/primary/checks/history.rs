@@ -86,7 +86,7 @@ impl HistoryCheck {
         let (referrals, others) = Box::pin(join(list(true), list(false))).await;
         let mut newest = Newest { decisions: Vec::new(), is_truncated: false };
         for (decisions, more) in [referrals, others] {
-            newest.is_truncated |= more || decisions.len() >= PENDING_MAX;
+            newest.is_truncated |= more;
             newest.decisions.extend(decisions);
         }
         Some(newest)
@@ -113,7 +113,7 @@ impl HistoryCheck {
         // any document that was shown at another port.
         let (caller, with_documents) = (&admitted.caller, self.crossings.sees_enhanced_documents(admitted));
         let (with_other_ports, mut crossings) = (self.crossings.sees_own_crossings(admitted), Vec::new());
-        for it in newest.decisions.iter().chain(&by_key).filter(|it| it.header.agency == caller.agency.as_str()) {
+        for it in newest.decisions.iter().chain(&by_key) {
             for (_, crossing) in &it.decision.crossings {
                 let seen = match crossing.port == caller.port {
                     true => Cow::Borrowed(crossing),

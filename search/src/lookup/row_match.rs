@@ -7,7 +7,7 @@ use model::records::lookout::Lookout;
 use model::screening::screen::Score;
 
 use crate::index::row::Body;
-use crate::normalise::tokens::{Token, is_blank};
+use crate::normalise::tokens::{Token, is_blank, plain};
 use crate::query::prepared::{PreparedName, spelling_sum, written_forms};
 use crate::score::scorer::{NameFound, Scored, Scorer};
 
@@ -42,7 +42,8 @@ impl<'a> RowMatch<'a> {
     pub fn score(self, lookout: &Lookout, scorer: &mut Scorer<'_>) -> Option<(Scored, RowName)> {
         let Self { body, found, score, form, tokens } = self;
         let texts = || written_forms(lookout).map(|(.., text)| text);
-        if !texts().map(spelling_sum).eq(body.spellings()) || (body.spellings().len() > 1 && texts().any(is_blank)) {
+        let has_blank = || texts().any(|text| is_blank(&plain(text)));
+        if !texts().map(spelling_sum).eq(body.spellings()) || (body.spellings().len() > 1 && has_blank()) {
             return None;
         }
         let (at, original, text) = written_forms(lookout).nth(form)?;

@@ -341,6 +341,26 @@ fn scoring_ends_when_no_candidate_can_enter_the_best() {
 
 /// Real names can consist of particles: Du Bin, Ben Al, Van.
 #[test]
+fn a_match_is_not_attributed_to_a_placeholder_beside_a_name_with_two_readings() {
+    let tables: std::sync::Arc<Tables> = Tables::standard().into();
+    let mut lookout = listed_person("UNKNOWN");
+    lookout.names.extend(listed_person("Lv Wei").names);
+    let query = Query { name: Some("Lv Wei".into()), threshold: THRESHOLD_DEFAULT, ..Query::default() };
+    let (prepared, record) = (PreparedQuery::new(&query, &tables).graded(), PreparedRecord::new(&lookout, &tables));
+    assert_eq!(record.names.len(), 2, "as many readings as written names");
+
+    let index = crate::Compartments::open(Place::Memory, tables.clone()).expect("opens");
+    let row = crate::RowChange::put(RecordId([1; 16]), &lookout, &crate::testing::level_one(), &tables);
+    index.take_rows(vec![row], 1).expect("takes");
+    let views = [index.views()];
+    let leads = crate::Leads::find(&views, &prepared, Sought::All, &|| true).expect("finds");
+    let mut scorer = crate::Scorer::new(&query, &prepared, &tables);
+    let (exact, found) = leads.score_and_name(leads.shown[0], &mut scorer, None).expect("a match");
+    let row = leads.row_match(&exact, found.expect("a name"), &tables).expect("the counts agree");
+    assert!(row.score(&lookout, &mut scorer).is_none(), "the lookout itself must be scored");
+}
+
+#[test]
 fn a_name_of_particles_alone_is_found_by_itself() {
     let tables = Tables::shared();
     for name in ["Du Bin", "Bin, Du", "Ben Al", "Van", "De la", "Ltd", "Du Van Bin"] {

@@ -126,7 +126,8 @@ fn a_record_without_a_reference_gets_version_1() {
 
 #[test]
 fn a_placeholder_among_other_numbers_is_a_remark_and_no_document() {
-    for number in ["PP-000000000", "AR-999999999", "PP- 999-999", "MD-UNKNOWN", "PP-", "NONE", "000000000"] {
+    let words = ["MD-UNKNOWN", "NONE", "PP-NIL", "PP-tbd", "PP-NOT AVAILABLE"];
+    for number in ["PP-000000000", "AR-999999999", "PP- 999-999", "PP-", "000000000"].into_iter().chain(words) {
         let message = transaction(&[(17, number), (17, "PP-900000009"), (18, "EK,BO")], &[]);
         for data_type in ["lookout", "screening"] {
             let data = read(&message, data_type).expect("valid").data.expect("valid");

@@ -90,7 +90,9 @@ fn is_placeholder(number: &str) -> bool {
 /// The same for a field whose real numbers may consist of letters and zeros alone, as a passport's can.
 fn is_other_placeholder(number: &str) -> bool {
     let plain = number.replace(|it: char| !it.is_alphanumeric(), "").to_uppercase();
-    ["NONE", "NA", "UNK", "UNKNOWN"].contains(&plain.as_str())
+    let is_phrase = number.trim().contains(' ') && !number.contains(|it: char| it.is_ascii_digit());
+    is_phrase
+        || ["NONE", "NA", "NIL", "NULL", "TBD", "UNAVAILABLE", "UNK", "UNKNOWN"].contains(&plain.as_str())
         || ['0', '9', 'X'].into_iter().any(|filler| plain.chars().all(|it| it == filler))
 }
 

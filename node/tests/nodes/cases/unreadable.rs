@@ -301,7 +301,7 @@ pub(super) fn shut_down(cluster: &mut Cluster, node: usize) {
 
 /// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
 /// the keys that release fec49ebf wrote.
-fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
+pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
     let (mut cluster, session) = island(true);
     let (session, port) = (session.for_purpose("primary"), cluster.serving(1));
     User(&cluster, session.clone()).cross(traveller, "refused");

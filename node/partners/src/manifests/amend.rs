@@ -84,7 +84,7 @@ pub(crate) struct Amended {
     /// Whether the flight was not stored before.
     pub created: bool,
     pub incomplete: bool,
-    /// Entries whose screening could not search all lookouts and reported documents.
+    /// Entries whose screening could not search all lookouts and reported documents, or met an unreadable document.
     pub unsearched: Vec<RecordId>,
     /// Entries that were neither screened nor written, and need another amendment.
     pub postponed: Vec<RecordId>,
@@ -165,10 +165,10 @@ impl ManifestScreening {
         let screened =
             self.screen_identities(admitted, &entries, until, amendment.screen == Screen::AgainSeparately).await?;
         done.postponed.extend(edits.drain(screened.len()..).map(|edit| edit.id));
-        for (edit, Screened { screening, mut hits, is_searched }) in edits.iter_mut().zip(screened) {
+        for (edit, Screened { screening, mut hits, is_searched, has_unreadable }) in edits.iter_mut().zip(screened) {
             let new = &screening.findings - &edit.after.vetting.screening.findings;
             done.incomplete |= !screening.is_complete;
-            done.unsearched.extend((!is_searched).then_some(edit.id));
+            done.unsearched.extend((!is_searched || has_unreadable).then_some(edit.id));
             if screening.is_complete || matches!(amendment.screen, Screen::Until(_)) || !new.is_empty() {
                 hits.retain(|hit| new.iter().any(|finding| finding.lookout == Some(hit.id)));
                 edit.new_hits = hits;

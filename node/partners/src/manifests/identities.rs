@@ -31,6 +31,7 @@ impl ManifestScreening {
         let mut screenings = vec![Vec::<Screening>::new(); all.len()];
         for (index, other) in indexes.into_iter().zip(screened) {
             all[index].is_searched &= other.is_searched;
+            all[index].has_unreadable |= other.has_unreadable;
             let hits = &mut all[index].hits;
             for hit in other.hits {
                 if hits.iter().all(|known| known.id != hit.id) {

@@ -23,8 +23,8 @@ use crate::manifests::amend::{Amendment, Screen};
 use crate::manifests::growth::Growth;
 use crate::manifests::screen::{ManifestScreening, any_lane};
 
-/// A boarding result is withdrawn once its traveller could not be compared with all lookouts for this long. If the
-/// fault ends sooner, the carrier is not notified.
+/// A boarding result is withdrawn once its traveller could not be compared with all lookouts and document reports for
+/// this long. If the fault ends sooner, the carrier is not notified.
 const GRACE: Duration = Duration::from_secs(10);
 
 /// Lookouts and travel documents that have changed.
@@ -151,7 +151,7 @@ impl ManifestScreening {
             if unsearched.is_empty() {
                 progress.unsearched_since.take_if(|_| progress.incomplete.is_empty() || matches!(visit, Visit::Retry));
             } else if progress.unsearched_since.get_or_insert_with(Instant::now).elapsed() >= GRACE {
-                tracing::warn!(flight = %id, "cannot search all lookouts; withdrawing boarding results");
+                tracing::warn!(flight = %id, "cannot read all lookouts and documents; withdrawing boarding results");
                 let amendment = Amendment { edit_entry: &mark_unchecked, ..Amendment::of(id, sender) };
                 self.amend_flight(&self.watch_step(node)?, amendment, unsearched).await?;
             }
@@ -169,7 +169,7 @@ impl ManifestScreening {
         Ok(())
     }
 
-    /// Returns the entries that were not compared with the whole watch set.
+    /// Returns the entries that were not compared with the whole watch set, or that met an unreadable document.
     async fn screen_due(
         &self,
         node: &Caller,

@@ -67,6 +67,8 @@ pub(crate) struct Screened {
     pub hits: Vec<Hit>,
     /// Whether the whole watch set was searched, even if the screening is incomplete for another reason.
     pub is_searched: bool,
+    /// Whether a damaged or undecryptable record may hold a report on one of the traveller's documents.
+    pub has_unreadable: bool,
 }
 
 /// What the searches of one screening share.
@@ -233,8 +235,8 @@ impl ManifestScreening {
                 entries.iter().zip(travellers)
             {
                 let screening = Screening { problems, identity: traveller.identity(), ..Screening::default() };
-                let mut screened =
-                    Screened { screening, hits: found.by_ref().take(count).flatten().collect(), is_searched };
+                let hits = found.by_ref().take(count).flatten().collect();
+                let mut screened = Screened { screening, hits, is_searched, has_unreadable: false };
                 // A possible match matters before boarding only for its safety warning.
                 screened.hits.retain(|hit| !hit.is_possible() || is_safety_warning(hit));
                 self.note_expiry(&mut screened.screening, entry, &traveller);
@@ -243,9 +245,10 @@ impl ManifestScreening {
                     let (screening, papers) =
                         (&mut screened.screening, self.documents.papers_of(visibility, &holders, issuer_records));
                     let has_papers = self.note_papers(screening, round, &papers);
-                    let Ok(standings) = self.note_documents(screening, round, entry, &documents, issuer_records) else {
-                        return false;
-                    };
+                    let standings = self.note_documents(screening, round, entry, &documents, issuer_records);
+                    screened.has_unreadable = (!has_papers || standings.is_err())
+                        && self.documents.has_unreadable_among(visibility, &documents, &papers, issuer_records);
+                    let Ok(standings) = standings else { return false };
                     self.note_entry(screening, round, arrival_of(entry, &traveller, &papers, &standings)) && has_papers
                 });
                 screened.screening.is_complete = is_searched && has_hits_noted && has_documents_noted;

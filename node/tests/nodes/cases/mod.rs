@@ -35,6 +35,7 @@ mod subscriptions;
 mod taken_back;
 mod unreadable;
 mod unreadable_alerts;
+mod unreadable_boarding;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{General, Supervisor};

@@ -437,6 +437,27 @@ impl DocumentLookup {
         known.records.iter().any(|it| self.document_held(&admitted.visibility, &|_| false, it.clone()).is_err())
     }
 
+    /// Whether a damaged or undecryptable record may be one of a traveller's papers, or has the number of a shown
+    /// document. A group that is only out of reach does not count.
+    #[doc(hidden)]
+    pub fn has_unreadable_among(
+        &self,
+        visibility: &Visibility,
+        shown: &[ShownDocument],
+        papers: &Papers,
+        fetched: &IssuerRecords,
+    ) -> bool {
+        // The error cannot tell: an unknown key is reported as an unavailable directory.
+        let cannot_open = |record: StoredRecord| self.document_held(visibility, &|_| true, record).is_err();
+        let is_unreadable = |shown: &ShownDocument| match self.known_documents(&shown.number, None, fetched) {
+            Ok(Documents { records, silent, .. }) => {
+                silent.is_some_and(|error| error.is_storage_failure()) || records.into_iter().any(cannot_open)
+            }
+            Err(error) => error.is_storage_failure(),
+        };
+        papers.has_unreadable || shown.iter().any(is_unreadable)
+    }
+
     /// A document, if the caller may be told of it.
     fn document_held(
         &self,

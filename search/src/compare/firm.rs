@@ -113,6 +113,8 @@ pub(crate) struct Comparison {
     /// Whether the query may name a person: it has a personal name that the listed name lacks, and either only the listed
     /// name has a legal form, trade or place, or the listed name is one word of a personal name.
     pub may_be_person: bool,
+    /// Whether the query is the listed name's only word beside a personal name. With a birth date, that word is a surname.
+    pub may_be_surname: bool,
 }
 
 /// A name's words, and a bit for each that is accounted for.
@@ -217,14 +219,16 @@ impl Comparison {
             |(at, (token, _)): (usize, &(&Token, Kind))| query_side.is_unmatched(at) && tables.is_attested(&token.text);
         let is_personal_name =
             listed_side.words.len() == 1 && query_side.words.iter().all(|(it, _)| tables.is_attested(&it.text));
+        let has_other_name = !query_side.words.iter().any(is_of_firms)
+            && query_side.words.iter().enumerate().any(is_unmatched_personal_name);
+        let is_one_word = listed_side.words.iter().filter(|(_, kind)| *kind != Kind::Particle).count() == 1;
         Self {
             shared,
             asked: query_side.unshared(),
             held: listed_side.unshared(),
             forms_differ: differ("llc", "jsc") || differ("jsc", "llc"),
-            may_be_person: (listed_side.words.iter().any(is_of_firms) || is_personal_name)
-                && !query_side.words.iter().any(is_of_firms)
-                && query_side.words.iter().enumerate().any(is_unmatched_personal_name),
+            may_be_person: (listed_side.words.iter().any(is_of_firms) || is_personal_name) && has_other_name,
+            may_be_surname: is_one_word && has_other_name,
         }
     }
 }

@@ -85,6 +85,7 @@ pub(crate) struct Pair<'a, T> {
     pub asked: &'a [Token],
     pub name: &'a ListedName<'a, T>,
     pub copy: Option<Copied>,
+    pub has_birth_date: bool,
 }
 
 impl<T: Borrow<Token>> Pair<'_, T> {
@@ -103,7 +104,8 @@ impl<T: Borrow<Token>> Pair<'_, T> {
         }
         let evidence = evidence(names);
         let bits = most.min(evidence.max(if evidence >= POSSIBLE_FROM { POSSIBLE } else { COMPARED_FROM }));
-        Weight { bits, beyond_doubt: bits.min(if may_be_sisters(names) { COMPARED_FROM } else { evidence }) }
+        let is_doubtful = may_be_sisters(names) || (self.has_birth_date && names.may_be_surname);
+        Weight { bits, beyond_doubt: bits.min(if is_doubtful { COMPARED_FROM } else { evidence }) }
     }
 
     /// The weight against an abbreviation of a listed name. It matches only if the query is exactly that abbreviation,
@@ -142,7 +144,7 @@ fn both(names: &Comparison, count: impl Fn(Unshared) -> u32) -> bool {
 }
 
 fn evidence(names: &Comparison) -> i32 {
-    let Comparison { shared, asked, held, forms_differ, may_be_person } = names;
+    let Comparison { shared, asked, held, forms_differ, may_be_person, .. } = names;
     let each = |count: u32, (bits, most): (i32, u32)| bits * count.min(most) as i32;
     let distinctive = shared.distinctive.min(shared.rarest + FURTHER_DISTINCTIVE_MAX) as i32;
     let is_only_known = shared.distinctive + shared.common + shared.numbers + shared.abbreviated == 0;

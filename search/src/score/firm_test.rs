@@ -167,6 +167,23 @@ fn a_given_name_hides_no_organisation_but_tells_a_person_from_a_company() {
 }
 
 #[test]
+fn a_traveller_is_no_hit_on_a_firm_or_vessel_that_has_only_their_surname() {
+    let born = |name| Query { birth_date: Some("1968-10-15".parse().expect("a date")), ..named(name) };
+    for (subject, name, traveller) in [
+        (SubjectKind::Business, "Tavanpour Group", "Javad Tavanpour"),
+        (SubjectKind::Business, "Caldridge", "Derek Caldridge"),
+        (SubjectKind::Business, "al-Rashdiri Group", "Rania al-Rashdiri"),
+        (SubjectKind::Vessel, "Ozerushkin", "Ruslan Ozerushkin"),
+    ] {
+        assert_ne!(grade(&listed(subject, name), born(traveller)), Grade::Hit, "{name}");
+        assert_eq!(grade(&listed(subject, name), born(name)), Grade::Hit, "{name}");
+    }
+    // A sole trader, and a query that names a firm.
+    assert_eq!(grade(&listed(SubjectKind::Business, "Javad Tavanpour"), born("Javad Ali Tavanpour")), Grade::Hit);
+    assert_eq!(grade(&listed(SubjectKind::Business, "Tavanpour Group"), born("Tavanpour Metals")), Grade::Hit);
+}
+
+#[test]
 fn a_rare_brand_hits_alone_and_a_given_name_is_not_a_vessel() {
     let firm = listed(SubjectKind::Business, "Ningbo Veltrion Marine Equipment Co., Ltd.");
     assert_eq!(grade(&firm, named("Veltrion")), Grade::Hit);

@@ -427,7 +427,7 @@ impl<'a> Scorer<'a> {
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
         let (mut best, mut bits_beyond_doubt) = (None::<NameFound>, NOTHING);
-        let mut bits_of_real_name = NOTHING;
+        let (mut bits_of_real_name, has_birth_date) = (NOTHING, !self.prepared.birth_dates.is_empty());
         let counts = |name: &ListedName<'_, T>| !(self.query.without_weak_aliases && name.is_weak);
         let in_common = |name: &ListedName<'_, T>| Some(self.prepared.originals.as_ref()?.in_common(name.letters?.row));
         let in_common = names.iter().filter(|name| counts(name)).filter_map(in_common).max();
@@ -454,7 +454,7 @@ impl<'a> Scorer<'a> {
                 let explained_as_copy = as_copy > by_words && alignment.whole.is_none();
                 let weight = as_copy.max(by_words).map(|most| match is_person {
                     true => Weight::certain(most),
-                    false => firm::Pair { alignment: &alignment, asked: &reading.tokens, name, copy }
+                    false => firm::Pair { alignment: &alignment, asked: &reading.tokens, name, copy, has_birth_date }
                         .weight(most, self.tables),
                 });
                 let of_alias = |bits: Option<i32>| bits.map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });

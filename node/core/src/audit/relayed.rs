@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use model::base::codec::{self, CodecError};
+use model::base::ids::NodeId;
 use prost::Message;
 use proto::v1::InspectResponse;
 use raft::error::GroupError;
@@ -14,13 +15,15 @@ use serde::{Deserialize, Serialize};
 use super::Released;
 
 #[derive(Serialize, Deserialize)]
-struct Reply<N> {
-    answer: Vec<u8>,
-    notes: N,
+enum Reply<N> {
+    Rejected,
+    Declined { node: NodeId, reason: String },
+    Answered { node: NodeId, answer: Vec<u8>, notes: N },
 }
 
 /// A core node's answer to a check.
 pub(crate) struct Relayed<N> {
+    pub node: NodeId,
     pub answer: Released<InspectResponse>,
     /// For the port's node only, never for its caller.
     pub notes: N,
@@ -33,6 +36,11 @@ pub(crate) enum Outcome<N> {
     Answered(Box<Relayed<N>>),
     /// The request is not valid, whoever sends it.
     Rejected,
+    /// The node can serve none of this port's checks for now.
+    Declined {
+        node: NodeId,
+        reason: String,
+    },
     /// The caller was denied access, by a directory that was this far.
     Denied(SeenIndexes),
 }
@@ -48,13 +56,22 @@ pub(crate) enum RelayError {
 }
 
 /// Encodes a core node's reply.
-pub(crate) fn reply<N: Serialize>(answer: Released<InspectResponse>, notes: N) -> Result<Vec<u8>, CodecError> {
-    codec::bytes_of(&Some(Reply { answer: answer.into_encoded(|body| body.encode_to_vec()), notes }))
+pub(crate) fn reply<N: Serialize>(
+    node: NodeId,
+    answer: Released<InspectResponse>,
+    notes: N,
+) -> Result<Vec<u8>, CodecError> {
+    codec::bytes_of(&Reply::Answered { node, answer: answer.into_encoded(|body| body.encode_to_vec()), notes })
 }
 
 /// Encodes a core node's reply to a request that is not valid.
 pub(crate) fn rejection() -> Result<Vec<u8>, CodecError> {
-    codec::bytes_of(&None::<Reply<()>>)
+    codec::bytes_of(&Reply::<()>::Rejected)
+}
+
+/// Encodes the reply of a core node that can serve none of a port's checks for now.
+pub(crate) fn decline(node: NodeId, reason: String) -> Result<Vec<u8>, CodecError> {
+    codec::bytes_of(&Reply::<()>::Declined { node, reason })
 }
 
 /// Sends an encoded check to a core node.
@@ -68,11 +85,13 @@ pub(crate) async fn ask<N: DeserializeOwned>(
         CoreReply::Served { body, lacked } => (body, lacked),
         CoreReply::Denied(directory) => return Ok(Outcome::Denied(directory)),
     };
-    let Some(Reply { answer, notes }) = codec::payload::<Option<Reply<N>>>(&body)? else {
-        return Ok(Outcome::Rejected);
+    let (node, answer, notes) = match codec::payload::<Reply<N>>(&body)? {
+        Reply::Rejected => return Ok(Outcome::Rejected),
+        Reply::Declined { node, reason } => return Ok(Outcome::Declined { node, reason }),
+        Reply::Answered { node, answer, notes } => (node, answer, notes),
     };
     let answer = Released::relayed(answer).ok_or(RelayError::Unaudited)?;
-    Ok(Outcome::Answered(Box::new(Relayed { answer, notes, lacked })))
+    Ok(Outcome::Answered(Box::new(Relayed { node, answer, notes, lacked })))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::time::Duration;
 use model::base::codec;
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
+use model::cluster::level::Level;
 use prost::Message;
 use proto::{metadata, v1};
 use raft::remote::{CoreNode, CoreReply};
@@ -12,6 +13,8 @@ use raft::remote::{CoreNode, CoreReply};
 use super::admission::{admit, national};
 use super::offline::status_when;
 use super::relay::{core_channel, party, peer_calls, port_relaying_from, relayed, shown};
+use super::unreadable::{Fault, assert_unreadable, damage, holder_of};
+use super::unreadable_alerts::is_alerted;
 use super::*;
 use crate::cluster::{CLUSTER, DEADLINE, LinkFault, eventually, retry};
 use crate::shards::OPERATOR;
@@ -174,6 +177,32 @@ fn a_port_relays_nothing_during_a_drill_and_resumes_after_it() {
     assert_eq!(relayed(&ann, || check_ivo(&ann))["advice"], "refer");
 }
 
+#[test]
+fn a_port_does_not_clear_a_traveller_whose_relayed_check_met_the_damage_that_stopped_a_group() {
+    let mut cluster = behind_a_relaying_port(Cluster::at_level(Level::NEWEST).grown(2, 0));
+    let ann = User::of(&cluster, "ann", "CBP");
+    let (omar, mina) = (traveller("Omar Haddad", "G1234567"), traveller("Mina Rao", "G7654321"));
+    let refusal = ann.cross(&omar, "refused");
+    damage(&cluster, Dataset::Bci, &refusal, Fault::Checksum);
+    relayed(&ann, || ann.try_call("Primary/Inspect", party(&[&mina])));
+    assert!(!is_alerted(&ann, "record-unreadable"));
+    assert_unreadable(&eventually(|| Some(ann.at_the_lane(&omar)).filter(|answer| answer["advice"] == "ask-again")));
+    assert!(is_alerted(&ann, "record-unreadable"));
+
+    // Another core node would not know of the damage. A check of Omar would teach it to the port, so Mina is checked.
+    let calls = peer_calls(&cluster, "lane-check");
+    ann.at_the_lane(&mina);
+    assert_eq!(peer_calls(&cluster, "lane-check"), calls);
+
+    let group = holder_of(&cluster, refusal.as_str().unwrap().parse().unwrap());
+    cluster.lose(group);
+    let ann = User::of(&cluster, "ann", "CBP");
+    let lacks_the_group = |answer: &Value| answer.to_string().contains(&group.to_string());
+    let other = eventually(|| Some(ann.at_the_lane(&mina)).filter(lacks_the_group));
+    assert_eq!(other["advice"], "go", "{other}");
+    assert_unreadable(&ann.at_the_lane(&omar));
+}
+
 /// A check by `ann` as a port would relay it if it made no access decision of its own.
 #[derive(Clone, Copy)]
 struct Unchecked<'a> {
@@ -209,8 +238,11 @@ impl Unchecked<'_> {
     fn outcome(self, cluster: &Cluster) -> &'static str {
         let (port, core) = (cluster.node(cluster.serving(1)).groups(), measured_core(cluster));
         match cluster.run(1, async |_| port.relay_check(&core, self.encoded(), DEADLINE).await) {
-            Ok(CoreReply::Served { body, .. }) if body.len() > 1 => "answered",
-            Ok(CoreReply::Served { .. }) => "rejected",
+            Ok(CoreReply::Served { body, .. }) => {
+                // The variants of the node's `Reply`, in order.
+                let is_sent = |variant: &u32| body.starts_with(&codec::bytes_of(variant).unwrap());
+                ["rejected", "declined", "answered"][(0..3_u32).find(is_sent).unwrap() as usize]
+            }
             Ok(CoreReply::Denied(_)) => "denied",
             Err(_) => "declined",
         }

@@ -44,7 +44,7 @@ impl Fault {
     }
 }
 
-fn holder_of(cluster: &Cluster, id: RecordId) -> GroupId {
+pub(super) fn holder_of(cluster: &Cluster, id: RecordId) -> GroupId {
     cluster.node(1).groups().routing().unwrap().holder(id.slot()).unwrap().id()
 }
 

@@ -10,7 +10,7 @@ use super::*;
 use crate::cluster::{DEADLINE, eventually};
 
 /// Whether the user's node has the series on which the alert fires.
-fn is_alerted(user: &User<'_>, code: &str) -> bool {
+pub(super) fn is_alerted(user: &User<'_>, code: &str) -> bool {
     let series = format!("portcullis_node_condition{{code=\"{code}\",severity=\"degraded\"}} 1");
     user.call("Watch/Report", json!({}))["metrics"].as_str().unwrap().contains(&series)
 }

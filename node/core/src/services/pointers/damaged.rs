@@ -8,12 +8,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::base::ids::Token;
 use model::records::record::Dataset;
+use serde::{Deserialize, Serialize};
 
 use crate::records::lane_lists::List;
 
 /// The most lists that are remembered. The oldest are forgotten first.
 const LISTS_MAX: usize = 1_024;
 
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Key {
     dataset: Dataset,
     tokens: Vec<Token>,
@@ -25,8 +27,12 @@ impl Key {
     }
 }
 
+/// What one node remembers, for another node to adopt.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct DamagedKeys(Vec<Key>);
+
 #[derive(Default)]
-pub(super) struct DamagedLists(Mutex<VecDeque<Key>>);
+pub(crate) struct DamagedLists(Mutex<VecDeque<Key>>);
 
 impl DamagedLists {
     fn keys(&self) -> MutexGuard<'_, VecDeque<Key>> {
@@ -34,10 +40,18 @@ impl DamagedLists {
     }
 
     pub fn remember(&self, lists: &[List]) {
-        let mut keys = self.keys();
-        keys.retain(|key| !key.is_among(lists));
         let lists = lists.iter().filter(|list| !list.tokens.is_empty());
-        keys.extend(lists.map(|list| Key { dataset: list.dataset, tokens: list.tokens.clone() }));
+        self.adopt(DamagedKeys(lists.map(|list| Key { dataset: list.dataset, tokens: list.tokens.clone() }).collect()));
+    }
+
+    pub fn export(&self) -> DamagedKeys {
+        DamagedKeys(self.keys().iter().cloned().collect())
+    }
+
+    pub fn adopt(&self, DamagedKeys(added): DamagedKeys) {
+        let mut keys = self.keys();
+        keys.retain(|key| !added.contains(key));
+        keys.extend(added);
         let excess = keys.len().saturating_sub(LISTS_MAX);
         keys.drain(..excess);
     }
@@ -49,5 +63,9 @@ impl DamagedLists {
 
     pub fn has_any(&self, lists: &[List]) -> bool {
         self.keys().iter().any(|key| key.is_among(lists))
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.keys().is_empty()
     }
 }

@@ -2,7 +2,7 @@
 //! lane ask a fixed number of groups (decision 86). This module decides which pointers a record has, sends them to
 //! their slots, and tracks which groups are *covered*, that is, have current pointers.
 
-mod damaged;
+pub(crate) mod damaged;
 mod demand;
 pub mod keeper;
 pub mod lists;
@@ -70,7 +70,7 @@ pub struct Pointers {
     above_groups: usize,
     demand: Demand,
     known: Mutex<Option<Known>>,
-    damaged: DamagedLists,
+    pub(crate) damaged: DamagedLists,
 }
 
 impl Pointers {

@@ -54,14 +54,9 @@ impl LaneRelay {
 
     async fn reply_to(&self, port: NodeId, call: &[u8]) -> Result<Option<Vec<u8>>, Unserved> {
         let call: LaneCall = codec::payload(call)?;
-        if call.is_gated != self.is_gated() {
-            return Err(Unserved::OtherGate);
-        }
-        if self.requests.gate.now().0.abs_diff(call.sent.0) > TIME_APART_MAX_MS {
-            return Err(Unserved::OtherTime);
-        }
-        if !self.can_answer_in_full() {
-            return Err(Unserved::Unready);
+        let node = self.groups.router().me();
+        if let Err(reason) = self.require_able_to_serve(&call) {
+            return Ok(Some(relayed::decline(node, reason.to_string())?));
         }
         let left = call.left.min(Duration::from_millis(DEADLINE_MAX_MS));
         let request = call.into_request(port).ok_or(Unserved::Malformed)?;
@@ -71,8 +66,22 @@ impl LaneRelay {
             Err(error) if error.is_refusal() => return Ok(None),
             Err(error) => return Err(Unserved::Failed(error.code())),
         };
-        let notes = answer.body().encounter.parse().ok().and_then(|encounter| self.take_notes(encounter));
-        Ok(Some(relayed::reply(answer, notes.ok_or(Unserved::Forgotten)?)?))
+        let notes = self.take_notes(answer.body());
+        Ok(Some(relayed::reply(node, answer, notes.ok_or(Unserved::Forgotten)?)?))
+    }
+
+    /// Fails for a reason that is likely to hold for the port's next checks too.
+    fn require_able_to_serve(&self, call: &LaneCall) -> Result<(), Unserved> {
+        if call.is_gated != self.is_gated() {
+            return Err(Unserved::OtherGate);
+        }
+        if self.requests.gate.now().0.abs_diff(call.sent.0) > TIME_APART_MAX_MS {
+            return Err(Unserved::OtherTime);
+        }
+        if !self.can_answer_in_full() {
+            return Err(Unserved::Unready);
+        }
+        Ok(())
     }
 
     /// Whether this node reaches every group and has its indexes. Otherwise the port may give the better answer.

@@ -1,5 +1,6 @@
 //! The port's side. It admits and authorises the caller, and answers by itself unless the core node does in time.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
@@ -11,7 +12,7 @@ use proto::transport::BoxFuture;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::remote::{CoreNode, SeenIndexes};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tonic::Request;
 use tonic::body::Body;
 use tonic::codegen::http;
@@ -37,7 +38,7 @@ const CORE_TIME_MIN: Duration = Duration::from_millis(100);
 
 /// A call and the core node that it is for.
 struct Addressed {
-    core: CoreNode,
+    core: Arc<CoreNode>,
     call: LaneCall,
 }
 
@@ -55,13 +56,16 @@ fn denied_at_core() -> ApiError {
 struct History {
     hears_all_records: bool,
     decisions_spooled: u64,
+    has_lost_event: bool,
+    has_damaged_lists: bool,
 }
 
 impl History {
     /// While a group is down, a check includes the decisions in this port's spools, which no core node has. The port may
-    /// learn of the outage only during the check.
+    /// learn of the outage only during the check. A lost event may have been a decision, and a core node that has not met
+    /// a damaged row takes its group for one that is merely down.
     fn is_all_at_core(self) -> bool {
-        self.hears_all_records && self.decisions_spooled == 0
+        self.hears_all_records && self.decisions_spooled == 0 && !self.has_lost_event && !self.has_damaged_lists
     }
 }
 
@@ -87,7 +91,7 @@ async fn first_answer<T>(
 impl Server for LaneRelay {
     fn unary(&self, number: usize, request: Request<Bytes>) -> Handled<'_, Encoded> {
         let method = Method::of(number).filter(|_| request.get_ref().len() <= RELAYED_BYTES_MAX);
-        let Some((method, core)) = method.zip(method.and_then(|_| self.groups.distant_core(self.relays_from))) else {
+        let Some((method, core)) = method.zip(method.and_then(|_| self.choose_core())) else {
             return self.local.unary(number, request);
         };
         let to = Addressed { core, call: LaneCall::of(method, &request, self.is_gated()) };
@@ -111,6 +115,14 @@ impl Server for LaneRelay {
 }
 
 impl LaneRelay {
+    fn choose_core(&self) -> Option<Arc<CoreNode>> {
+        // A probe may have readmitted them since the last check.
+        for core in self.declines.paused(Instant::now()) {
+            self.groups.pass_over(&core);
+        }
+        self.groups.distant_core(self.relays_from).map(Arc::new)
+    }
+
     fn serve(&self, to: Addressed, request: Request<Check>) -> Handled<'_, Answer> {
         Box::pin(async move {
             self.requests
@@ -125,8 +137,13 @@ impl LaneRelay {
         // A wait for partners within the call could not be told from a core node that hangs.
         let awaits_partners =
             || !admitted.follows_partners() && !self.inspector.checks.partners.consultations.partner_names().is_empty();
-        let decisions_spooled = self.requests.island.as_ref().map_or(0, |island| island.decisions_spooled());
-        let history = History { hears_all_records: self.hears_all_records(), decisions_spooled };
+        let island = self.requests.island.as_ref();
+        let history = History {
+            hears_all_records: self.hears_all_records(),
+            decisions_spooled: island.map_or(0, |island| island.decisions_spooled()),
+            has_lost_event: island.is_some_and(|island| island.has_lost_event()),
+            has_damaged_lists: !self.inspector.rounds.pointers.damaged.is_empty(),
+        };
         !admitted.on_island && history.is_all_at_core() && !awaits_partners()
     }
 
@@ -176,7 +193,7 @@ impl LaneRelay {
     }
 
     /// The core node's answer, once this node remembers the check as its own. None if the port must serve the request.
-    async fn ask(&self, core: &CoreNode, mut call: LaneCall, left: Duration) -> Option<Result<Answer, Denied>> {
+    async fn ask(&self, core: &Arc<CoreNode>, mut call: LaneCall, left: Duration) -> Option<Result<Answer, Denied>> {
         call.left = left.saturating_sub(core.round_trip);
         call.sent = self.requests.gate.now();
         let call = codec::bytes_of(&call).ok()?;
@@ -185,11 +202,18 @@ impl LaneRelay {
             tracing::debug!(%error, "a core node did not answer a relayed check");
             self.groups.pass_over(core);
         });
-        let Relayed { answer, notes, lacked } = match reply.ok()? {
+        let Relayed { node, answer, notes, lacked } = match reply.ok()? {
             Outcome::Answered(relayed) => *relayed,
             Outcome::Rejected => return None,
+            Outcome::Declined { node, reason } => {
+                tracing::debug!(%reason, "a core node declined a relayed check");
+                self.groups.pass_over(core);
+                self.declines.note_declined(node, core.clone(), Instant::now());
+                return None;
+            }
             Outcome::Denied(directory) => return Some(Err(Denied(directory))),
         };
+        self.declines.note_served(node);
         if let Some(indexes) = lacked {
             self.inspector.awaited.remember(notes.encounter, indexes);
         }
@@ -224,10 +248,17 @@ mod tests {
     }
 
     #[test]
-    fn a_port_with_a_decision_in_its_spools_answers_by_itself() {
-        let relays =
-            |(hears_all_records, decisions_spooled)| History { hears_all_records, decisions_spooled }.is_all_at_core();
-        assert_eq!([(true, 0), (true, 1), (false, 0)].map(relays), [true, false, false]);
+    fn a_port_that_may_know_more_history_than_the_core_answers_by_itself() {
+        let usual =
+            History { hears_all_records: true, decisions_spooled: 0, has_lost_event: false, has_damaged_lists: false };
+        assert!(usual.is_all_at_core());
+        let others = [
+            History { hears_all_records: false, ..usual },
+            History { decisions_spooled: 1, ..usual },
+            History { has_lost_event: true, ..usual },
+            History { has_damaged_lists: true, ..usual },
+        ];
+        assert_eq!(others.map(History::is_all_at_core), [false; 4]);
     }
 
     #[tokio::test]

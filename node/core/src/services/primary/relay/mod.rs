@@ -4,6 +4,7 @@
 mod at_core;
 mod at_port;
 mod call;
+mod declines;
 mod facts;
 mod notes;
 
@@ -12,8 +13,10 @@ use std::time::Duration;
 
 use proto::v1 as message;
 use raft::groups::Groups;
+use raft::remote::CoreNode;
 
 pub use self::at_core::Unserved;
+use self::declines::Declines;
 use crate::audit::Released;
 use crate::services::primary::PrimaryService;
 use crate::services::primary::inspect::Inspector;
@@ -37,6 +40,7 @@ pub struct LaneRelay {
     /// Serves the calls that are not relayed.
     local: Arc<dyn Server>,
     relays_from: Duration,
+    declines: Declines<Arc<CoreNode>>,
 }
 
 impl LaneRelay {
@@ -48,6 +52,7 @@ impl LaneRelay {
             stays: primary.dispositions.stays.clone(),
             local: primary.primary_server(),
             relays_from,
+            declines: Declines::new(),
         }
     }
 

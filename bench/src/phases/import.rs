@@ -21,10 +21,11 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Fails unless the import created exactly `count` records.
+    /// Fails unless an import into an empty source stored exactly `count` records. Those of a batch that was sent again
+    /// count as unchanged.
     pub fn require_created(&self, count: u32) -> Result<(), BenchError> {
         let wrong = || BenchError::read("import", format!("{count} new entries gave {self:?}"));
-        (self.created == u64::from(count)).then_some(()).ok_or_else(wrong)
+        (self.created + self.unchanged == u64::from(count)).then_some(()).ok_or_else(wrong)
     }
 }
 

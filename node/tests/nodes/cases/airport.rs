@@ -3,7 +3,7 @@
 use model::base::time::Clock;
 use raft::storage::memory::MemoryEngine;
 
-use super::unreadable::{Fault, assert_unreadable, damage_last_decision, shut_down};
+use super::unreadable::{Fault, assert_unreadable, damage_last_decision};
 use super::*;
 use crate::cluster::people::Person;
 use crate::cluster::{DEADLINE, eventually};
@@ -143,11 +143,16 @@ fn a_served_port_keeps_its_sessions_and_shows_the_other_ports_refusals_to_those_
 fn a_node_does_not_clear_the_traveller_of_a_copy_that_it_cannot_decrypt() {
     let (mut airport, [first, second]) = (Airport::start(&[]), NODES);
     airport.lose_the_link();
-    shut_down(&mut airport.cluster, second);
+    airport.cluster.cut_off(second);
     let refused = traveller("Rune Halvard", "P7654321");
     airport.decide(first, &refused, "refused");
     damage_last_decision(&airport.cluster, Fault::Key, |_| {});
     airport.cluster.restart(second);
+    airport.await_status(second, |it| it["spools"] == "ready" && it["authorisations"] != json!([]));
+    for group in airport.cluster.node(second).groups().iter() {
+        eventually(|| airport.cluster.run(1, async |_| group.linearize(DEADLINE).await.ok()));
+    }
+    airport.cluster.node(second).groups().router().cut_off(true);
     airport.await_status(second, |it| it["decisions_spooled"] == 1 && it["connected"] == false);
     let inspect = |who: &Value| airport.call(second, "Primary/Inspect", json!({"lane": "2", "travellers": [who]}));
     assert_unreadable(&inspect(&refused));

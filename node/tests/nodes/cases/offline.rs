@@ -30,6 +30,13 @@ pub(super) fn status_when(cluster: &Cluster, condition: impl Fn(&proto::v1::Isla
 /// A cluster in which node 1, or a port node if `is_port`, has lost its quorum, and an officer's session at that node.
 /// There is a lookout on Ivo Brandt.
 pub(super) fn island(is_port: bool) -> (Cluster, Person) {
+    let (mut cluster, ann) = before_an_outage(is_port);
+    isolate(&mut cluster, is_port);
+    (cluster, ann)
+}
+
+/// The same cluster while it is still connected.
+pub(super) fn before_an_outage(is_port: bool) -> (Cluster, Person) {
     let officer = [PrimaryQuery, CrossingRecord, SecondaryInspect, QueryHistory, RecordView, RecordList];
     let chief =
         [IslandAuthorise, ClusterStatus, LookoutCreate, RecordView, CaseApprove, AuditRead, PrimaryQuery, QueryHistory];
@@ -55,7 +62,6 @@ pub(super) fn island(is_port: bool) -> (Cluster, Person) {
     ann.dispose(json!({"traveller": traveller("Early Bird", "E1"), "disposition": "referred"}));
     ann.call("Secondary/Queue", json!({}));
     let ann = ann.1;
-    isolate(&mut cluster, is_port);
     (cluster, ann)
 }
 

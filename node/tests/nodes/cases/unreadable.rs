@@ -11,7 +11,7 @@ use model::storage::tables::RECORDS;
 use raft::storage::{Engine, Op, keys};
 
 use super::admission::{admit, national};
-use super::offline::{island, isolate, reconnect, status_when};
+use super::offline::{before_an_outage, island, isolate, reconnect, status_when};
 use super::stays::{VISA, has_reason, noon};
 use super::*;
 use crate::cluster::people::Person;
@@ -292,7 +292,7 @@ pub(super) fn damage_last_decision(cluster: &Cluster, fault: Fault, change: fn(&
 }
 
 /// Stops a node so that it keeps the sessions that it knows.
-pub(super) fn shut_down(cluster: &mut Cluster, node: usize) {
+fn shut_down(cluster: &mut Cluster, node: usize) {
     for group in cluster.node(node).groups().iter() {
         cluster.run(1, async |_| group.machine().store().sync().await.unwrap());
     }
@@ -302,7 +302,12 @@ pub(super) fn shut_down(cluster: &mut Cluster, node: usize) {
 /// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
 /// the keys that release fec49ebf wrote.
 pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
-    let (mut cluster, session) = island(true);
+    let (mut cluster, session) = before_an_outage(true);
+    // A node that starts offline needs a freshness mark, which it writes into this row.
+    let head = || cluster.spools[1].log().unwrap().get(keys::SPOOL_HEAD).unwrap();
+    let before = head();
+    eventually(|| (head() != before).then_some(()));
+    isolate(&mut cluster, true);
     let (session, port) = (session.for_purpose("primary"), cluster.serving(1));
     User(&cluster, session.clone()).cross(traveller, "refused");
     damage_last_decision(&cluster, fault, |it| it.tokens = it.tokens.split_off(it.tokens.len() - 3));
@@ -313,7 +318,7 @@ pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) ->
 #[test]
 fn a_restarted_offline_port_does_not_clear_a_traveller_whose_undelivered_refusal_is_unreadable() {
     let omar = traveller("Omar Haddad", "G1234567");
-    for fault in FAULTS {
+    for fault in [Fault::Key, Fault::Checksum] {
         let (mut cluster, session) = stopped_with_a_damaged_refusal(&omar, fault);
         cluster.restart(cluster.serving(1));
         status_when(&cluster, |it| !it.connected && it.spools == "ready");

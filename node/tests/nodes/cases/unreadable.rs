@@ -291,14 +291,6 @@ pub(super) fn damage_last_decision(cluster: &Cluster, fault: Fault, change: fn(&
     }
 }
 
-/// Stops a node so that it keeps the sessions that it knows.
-fn shut_down(cluster: &mut Cluster, node: usize) {
-    for group in cluster.node(node).groups().iter() {
-        cluster.run(1, async |_| group.machine().store().sync().await.unwrap());
-    }
-    cluster.cut_off(node);
-}
-
 /// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
 /// the keys that release fec49ebf wrote.
 pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
@@ -311,7 +303,8 @@ pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) ->
     let (session, port) = (session.for_purpose("primary"), cluster.serving(1));
     User(&cluster, session.clone()).cross(traveller, "refused");
     damage_last_decision(&cluster, fault, |it| it.tokens = it.tokens.split_off(it.tokens.len() - 3));
-    shut_down(&mut cluster, port);
+    cluster.cut_off(port);
+    cluster.disk(port).memory.process_ends();
     (cluster, session)
 }
 

@@ -355,7 +355,7 @@ fn a_match_is_not_attributed_to_a_placeholder_beside_a_name_with_two_readings() 
     let views = [index.views()];
     let leads = crate::Leads::find(&views, &prepared, Sought::All, &|| true).expect("finds");
     let mut scorer = crate::Scorer::new(&query, &prepared, &tables);
-    let (exact, found) = leads.score_and_name(leads.shown[0], &mut scorer, None).expect("a match");
+    let (exact, found) = leads.score_and_name(leads.shown[0], &mut scorer, Some(Default::default())).expect("a match");
     let row = leads.row_match(&exact, found.expect("a name"), &tables).expect("the counts agree");
     assert!(row.score(&lookout, &mut scorer).is_none(), "the lookout itself must be scored");
 }

@@ -28,8 +28,8 @@ pub const LOGS: [&str; 2] = ["log", "raft-log"];
 /// The disk that a soak keeps free for the backups, as a multiple of one node's states: one copy, and a second one
 /// because the purge rewrites their files.
 const BACKUP_ROOM: f64 = 2.0;
-/// The load says how many documents will fit after each this many.
-const FORECAST_EVERY: u32 = 5 * PART;
+/// After each this many documents, the load saves its progress and says how many will fit.
+const STEP: u32 = 5 * PART;
 /// Loading documents stops when less disk or memory than this is free. The reserve must hold one more file of
 /// documents, compactions and the measurement itself.
 const HEADROOM: f64 = 2.5 * GB;
@@ -76,6 +76,9 @@ pub fn raft_log_bytes(data_dir: &Path) -> Result<f64, BenchError> {
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Stage {
     pub count: u32,
+    /// How many of them an earlier run had loaded. The other figures are of the rest.
+    #[serde(default)]
+    pub earlier: u32,
     pub seconds: f64,
     pub before: Footprint,
     pub after: Footprint,
@@ -85,12 +88,20 @@ impl Stage {
     async fn end(cluster: &Cluster, count: u32, begun: Instant, before: Footprint) -> Result<Self, BenchError> {
         let seconds = begun.elapsed().as_secs_f64();
         rest_after_writes(cluster).await?;
-        Ok(Self { count, seconds, before, after: Footprint::of(cluster)? })
+        Ok(Self { count, earlier: 0, seconds, before, after: Footprint::of(cluster)? })
     }
 
     /// The bytes that one row added. A small stage can end with less than it began with.
     pub fn each(&self, of: fn(&Footprint) -> f64) -> f64 {
-        (of(&self.after) - of(&self.before)).max(0.0) / f64::from(self.count)
+        (of(&self.after) - of(&self.before)).max(0.0) / self.added()
+    }
+
+    pub fn seconds_each(&self) -> f64 {
+        self.seconds / self.added()
+    }
+
+    fn added(&self) -> f64 {
+        f64::from(self.count.saturating_sub(self.earlier).max(1))
     }
 }
 
@@ -102,8 +113,7 @@ pub struct Loaded {
     pub documents: Stage,
 }
 
-/// Adds a port to a new cluster, loads the generated border data, and then runs the three stages: lookouts, accounts
-/// and documents. Documents come last, because their loading stops when disk or memory runs short.
+/// Adds a port to a new cluster, and loads the generated border data, the lookouts and the accounts.
 pub async fn load(
     cluster: &mut Cluster,
     population: &Population,
@@ -128,10 +138,7 @@ pub async fn load(
     let begun = Instant::now();
     accounts::create(cluster, roster).await?;
     let accounts = Stage::end(cluster, roster.accounts, begun, lookouts.after).await?;
-
-    let begun = Instant::now();
-    let count = load_documents(cluster, args).await?;
-    Ok(Loaded { lookouts, accounts, documents: Stage::end(cluster, count, begun, accounts.after).await? })
+    Ok(Loaded { lookouts, accounts, documents: Stage::default() })
 }
 
 /// The source of the list that ends with this number of lookouts.
@@ -162,33 +169,47 @@ fn stolen(row: u32) -> Value {
     json!({ "ref": format!("R-{row}"), "kind": "passport", "number": number(row), "country": country, "status": "stolen" })
 }
 
-/// Loads stolen documents until all are in or room runs out, and returns how many were loaded.
-async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchError> {
-    let (total, file, mut loaded) = (args.national.documents, cluster.dir().join("documents.ndjson"), 0_u32);
+/// Loads the stolen documents that a cluster lacks, until all are in or room runs out. It calls `save` after each step,
+/// so that a later run can go on from there.
+pub async fn load_documents(
+    cluster: &Cluster,
+    args: &Args,
+    loaded: &mut Loaded,
+    mut save: impl AsyncFnMut(&Loaded) -> Result<(), BenchError>,
+) -> Result<(), BenchError> {
+    let (total, earlier, file) =
+        (args.national.documents, loaded.documents.count, cluster.dir().join("documents.ndjson"));
     let lane = client_at(cluster, vec![cluster.nodes()[NODES].grpc.clone()], "officer", "primary")?;
-    let at_first = room(cluster, args)?;
-    while loaded < total {
-        let free = room(cluster, args)?;
-        if loaded > 0 && loaded.is_multiple_of(FORECAST_EVERY) {
-            let fitting =
-                forecast(loaded, at_first.disk, free.disk).min(forecast(loaded, at_first.memory, free.memory));
-            let warning = if fitting < total { "WARNING: " } else { "" };
-            note(format!("{warning}at this rate, {} of {total} documents will fit", fitting.min(total)));
-        }
-        if loaded > 0 && free.disk.min(free.memory) < HEADROOM {
-            let [disk, memory] = [free.disk, free.memory].map(|bytes| figure(bytes / GB));
-            note(format!("{loaded} of {total} documents fit: {disk} GB of disk and {memory} GB of memory are left"));
-            break;
-        }
-        let end = total.min(loaded + PART);
+    let (at_first, before, begun) = (room(cluster, args)?, Footprint::of(cluster)?, Instant::now());
+    let (mut count, mut has_room) = (earlier, earlier == 0 || at_first.disk.min(at_first.memory) >= HEADROOM);
+    while count < total && has_room {
+        let end = total.min(count + PART);
         let source = format!("stolen-{end}");
-        border::load(cluster, &file, "document import", source.as_str(), (loaded..end).map(stolen))
+        border::load(cluster, &file, "document import", source.as_str(), (count..end).map(stolen))
             .await?
             .require_all()?;
         until_reported_at_the_port(&lane, number(end - 1)).await?;
-        loaded = end;
+        count = end;
+        let free = room(cluster, args)?;
+        has_room = free.disk.min(free.memory) >= HEADROOM;
+        if count == total || !has_room || count.is_multiple_of(STEP) {
+            loaded.documents = Stage { earlier, ..Stage::end(cluster, count, begun, before).await? };
+            save(loaded).await?;
+        }
+        if count < total && count.is_multiple_of(STEP) {
+            let added = count - earlier;
+            let fitting = forecast(added, at_first.disk, free.disk).min(forecast(added, at_first.memory, free.memory));
+            let fitting = fitting.saturating_add(earlier).min(total);
+            let warning = if fitting < total { "WARNING: " } else { "" };
+            note(format!("{warning}at this rate, {fitting} of {total} documents will fit"));
+        }
     }
-    Ok(loaded)
+    if count < total {
+        let free = room(cluster, args)?;
+        let [disk, memory] = [free.disk, free.memory].map(|bytes| figure(bytes / GB));
+        note(format!("{count} of {total} documents fit: {disk} GB of disk and {memory} GB of memory are left"));
+    }
+    Ok(())
 }
 
 /// What is free, less the room that a soak's backups will need.
@@ -226,6 +247,13 @@ async fn until_reported_at_the_port(lane: &Client, document: String) -> Result<(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_continued_stage_counts_only_its_own_rows() {
+        let after = Footprint { core_disk: 600.0, ..Footprint::default() };
+        let stage = Stage { count: 500, earlier: 200, seconds: 30.0, after, ..Stage::default() };
+        assert_eq!([stage.each(|it| it.core_disk), stage.seconds_each()].map(figure), [2.0, 0.1].map(figure));
+    }
 
     #[test]
     fn the_forecast_leaves_the_headroom_free() {

@@ -60,7 +60,8 @@ pub struct NationalFlags {
     #[arg(long, default_value_t = NATIONAL.lookouts, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     lookouts: u32,
-    /// Stolen documents to load. The load ends earlier when the disk or the memory has no room for more.
+    /// Stolen documents to load. The load ends earlier when the disk or the memory has no room for more. With
+    /// --keep, it goes on from those that earlier runs have loaded.
     #[arg(long, default_value_t = NATIONAL.documents, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u32).range(100..=100_000_000))]
     documents: u32,
@@ -168,19 +169,17 @@ pub async fn measure(
     supply: &Supply,
     args: &Args,
 ) -> Result<National, BenchError> {
-    let NationalFlags { national_ports: ports, national_groups: groups, lookouts, documents, travellers, .. } =
-        args.national;
+    let NationalFlags { national_ports: ports, national_groups: groups, lookouts, travellers, .. } = args.national;
     let timetable = Timetable::of(&args.national)?;
     if timetable.is_some() && args.keep.is_none() {
         note("without --keep, a soak that fails has to load its cluster again");
     }
     let roster = Roster { accounts: args.accounts, active: args.users.active.min(args.accounts), ports };
-    let contents =
-        format!("{roster:?}, {lookouts} lookouts, {documents} documents, border {} {}", args.border, args.crossings);
+    let contents = format!("{roster:?}, {lookouts} lookouts, border {} {}", args.border, args.crossings);
     let (name, mode) = if timetable.is_some() { ("soak", Mode::BackedUpOnce) } else { ("cluster", Mode::Playground) };
     let recipe = Recipe { groups, mode, ..Recipe::new(name, contents) };
     let mut store = Store::new(args, program, dir.join("national"));
-    let (cluster, loaded) = match store.resume::<Loaded>(&recipe).await? {
+    let (cluster, mut loaded) = match store.resume::<Loaded>(&recipe).await? {
         Some(resumed) => resumed,
         None => {
             let mut cluster = store.start(&recipe).await?;
@@ -189,9 +188,11 @@ pub async fn measure(
             (cluster, loaded)
         }
     };
-    let loaded = noted("loaded", loaded);
     // A kept cluster still has the stand-in ports of the previous run as members.
     stand_ins::drain(&cluster).await?;
+    let save = async |loaded: &Loaded| store.keep(&recipe, &cluster, loaded).await;
+    Box::pin(loading::load_documents(&cluster, args, &mut loaded, save)).await?;
+    let loaded = noted("loaded", loaded);
     let (users, documents) = (roster.accounts, loaded.documents.count);
     let size = Size { ports, users, lookouts, documents, travellers_per_second: travellers };
     if let Some(timetable) = timetable {

@@ -66,8 +66,9 @@ fn stored(loaded: &Loaded, footprint: &Footprint) -> Vec<Line> {
         let scaled = of(footprint) + shortfall(loaded, |stage| stage.each(of));
         Line::new(format!("{name}, GB"), of(footprint) / GB, is_national_size, Some(scaled / GB))
     };
-    let seconds: f64 = stages(loaded).into_iter().map(|(_, stage, _)| stage.seconds).sum();
-    let scaled = seconds + shortfall(loaded, |stage| stage.seconds / f64::from(stage.count));
+    let seconds: f64 =
+        stages(loaded).into_iter().map(|(_, stage, _)| stage.seconds_each() * f64::from(stage.count)).sum();
+    let scaled = seconds + shortfall(loaded, Stage::seconds_each);
     let mut lines = Vec::from(PARTS.map(line));
     lines.push(Line::new("loading, minutes", seconds / 60.0, is_national_size, Some(scaled / 60.0)));
     lines.push(Line::new("core node, Raft log besides its disk, GB", footprint.core_log / GB, is_national_size, None));
@@ -213,8 +214,13 @@ mod tests {
     #[test]
     fn only_what_was_not_loaded_is_scaled_and_it_is_marked() {
         let disk = |core_disk: f64| Footprint { core_disk, ..Footprint::default() };
-        let stage =
-            |count: u32, from: f64, to: f64| Stage { count, seconds: 60.0, before: disk(from), after: disk(to) };
+        let stage = |count: u32, from: f64, to: f64| Stage {
+            count,
+            earlier: 0,
+            seconds: 60.0,
+            before: disk(from),
+            after: disk(to),
+        };
         let (lookouts, accounts) = (stage(NATIONAL.lookouts, 0.0, GB), stage(NATIONAL.users, GB, GB));
         let shown = |documents: u32| {
             let loaded = Loaded { lookouts, accounts, documents: stage(documents, GB, 2.0 * GB) };

@@ -187,7 +187,8 @@ impl Group {
             return None;
         }
         let mut voters = metrics.membership_config.membership().get_joint_config().iter().flatten();
-        let alone = voters.next().is_some_and(|first| voters.all(|other| other == first));
+        // A leader that was removed stays one for a while, and the only voter is then another node.
+        let alone = voters.all(|voter| *voter == me);
         // Read the clock first, so that the result is not later than the time that openraft recorded.
         let now = Instant::now();
         let confirmed = if alone { now } else { now.checked_sub(metrics.last_quorum_acked?.elapsed())? };

@@ -113,7 +113,7 @@ pub(crate) struct Comparison {
     /// Whether the query may name a person: it has a personal name that the listed name lacks, and either only the listed
     /// name has a legal form, trade or place, or the listed name is one word of a personal name.
     pub may_be_person: bool,
-    /// Whether the query is the listed name's only word beside a personal name. With a birth date, that word is a surname.
+    /// Whether the listed name is one word and the query adds a personal name: `Caldridge`, `Derek Caldridge`.
     pub may_be_surname: bool,
 }
 

@@ -76,7 +76,7 @@ pub fn raft_log_bytes(data_dir: &Path) -> Result<f64, BenchError> {
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Stage {
     pub count: u32,
-    /// How many of them an earlier run had loaded. The other figures are of the rest.
+    /// The rows of `count` that existed before this load. Time and size cover only the added rows.
     #[serde(default)]
     pub earlier: u32,
     pub seconds: f64,

@@ -20,7 +20,7 @@ struct Sought<'a> {
     agency: Option<&'a str>,
 }
 
-/// What a key leads to.
+/// The decisions found under a key, and why others may be missing.
 #[derive(Default)]
 struct Lookup {
     /// The same decision may appear twice.

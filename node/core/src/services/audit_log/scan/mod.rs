@@ -3,6 +3,7 @@
 //! The leader of the queue's records group does this. Findings are stored together with the position in each log, under
 //! keys derived from their events, so a new leader misses no finding and may safely read an event again.
 
+mod look_back;
 mod step;
 mod users;
 

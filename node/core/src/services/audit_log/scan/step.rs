@@ -18,6 +18,7 @@ use model::records::case::Day;
 use proto::v1 as message;
 use tokio::time::Instant;
 
+use super::look_back::LookBack;
 use super::users::{DAILY_MAX, Watched};
 use super::{Position, Scan};
 use crate::audit::Receipt;
@@ -65,6 +66,7 @@ struct Step<'a> {
     /// it includes colleagues. The cache helps because all rows of a batch need the same circle.
     last: Option<(UserId, bool)>,
     circle: Circle,
+    look_back: LookBack,
     events: usize,
     begun: Instant,
 }
@@ -94,6 +96,7 @@ impl Scan {
             )?,
             last: None,
             circle: Circle::default(),
+            look_back: LookBack::default(),
             events: 0,
             begun: Instant::now(),
         };
@@ -138,9 +141,8 @@ impl Scan {
         let Some(profile) = profile.filter(|_| !evidence.is_of_system()) else { return Ok(true) };
         let (recorded, mut context) = (UnixMillis(evidence.leaf.recorded_ms), Vec::new());
         if !self.users.all.contains_key(&user) {
-            let periods = step.logs.within(Some(rules.looks_back_to(recorded)), None).await?;
-            context
-                .extend(periods.iter().zip(positions).map(|(period, position)| period.start.min(*position)..*position));
+            let (logs, since) = (step.logs, rules.looks_back_to(recorded));
+            context = step.look_back.ranges(since, positions, logs.within(Some(since), None)).await?;
         }
         let watched = self.users.all.entry(user).or_default();
         watched.context.extend(context);

@@ -164,8 +164,10 @@ pub struct Circles<'a> {
     directory: &'a Group,
     records: &'a Records,
     tables: &'a Tables,
-    /// None: no rule is about colleagues.
-    staff: Option<Arc<Staff>>,
+    /// None: no rule is about colleagues. Renewing the list reads every account, so it is asked for only when a circle
+    /// includes colleagues.
+    colleagues: Option<&'a Colleagues>,
+    now: UnixMillis,
     /// Protected persons, each with the users who have a legitimate reason to query them.
     protected: Vec<(PreparedPerson, &'a BTreeSet<String>)>,
     /// Can be replaced with the cache of an earlier search.
@@ -178,20 +180,21 @@ impl<'a> Circles<'a> {
         directory: &'a Group,
         records: &'a Records,
         tables: &'a Tables,
-        colleagues: &Colleagues,
+        colleagues: &'a Colleagues,
         rules: &'a Rules,
         now: UnixMillis,
-    ) -> Result<Self, ApiError> {
-        let staff = rules.colleague.as_ref().map(|_| colleagues.staff(directory, now)).transpose()?;
+    ) -> Self {
+        let colleagues = rules.colleague.is_some().then_some(colleagues);
         let protected = rules.protected.iter().flat_map(|rule| &rule.people);
         let protected = protected.map(|one| (ready(one.person(), tables), &one.may_ask)).collect();
-        Ok(Self { directory, records, tables, staff, protected, prepared: Prepared::default() })
+        Self { directory, records, tables, colleagues, now, protected, prepared: Prepared::default() }
     }
 
     /// The people near an account's holder.
     pub fn of(&mut self, profile: &Profile) -> Result<Circle, ApiError> {
         let mut circle = self.without_colleagues(profile)?;
-        for (bond, user) in self.staff.as_ref().map(|staff| staff.of(profile)).unwrap_or_default() {
+        let staff = self.colleagues.map(|colleagues| colleagues.staff(self.directory, self.now)).transpose()?;
+        for (bond, user) in staff.map(|staff| staff.of(profile)).unwrap_or_default() {
             if let Some(colleague) = self.colleague(&user)? {
                 circle.add(Tie::Colleague(bond, user), colleague);
             }

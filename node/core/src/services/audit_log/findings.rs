@@ -127,7 +127,7 @@ impl AuditService {
             service: self,
             wanted,
             gatherer: Gatherer::new(self),
-            circles: Circles::new(directory, &self.records, tables, &self.colleagues, &wanted.rules, reader.at)?,
+            circles: Circles::new(directory, &self.records, tables, &self.colleagues, &wanted.rules, reader.at),
             redaction: self.redactor.redaction(reader),
             found: Vec::new(),
             looked_at: 0,

@@ -3,6 +3,7 @@
 use model::cluster::slots::SlotSet;
 use model::storage::watch::Guarded;
 
+use super::filter::{FREE_STEPS, READS_PER_STEP};
 use super::*;
 use crate::storage::memory::MemoryEngine;
 use crate::storage::{Engine, Op, StorageError, conformance};
@@ -94,6 +95,30 @@ fn a_filter_is_built_by_reads_and_keeps_a_token_that_only_an_open_view_has() {
         Ok(())
     };
     store.view(&mut read_during_write).expect("reads");
+}
+
+#[test]
+fn few_reads_take_a_step_of_building_a_large_filter() {
+    let (store, rows) = (cached(), 10_000_u16);
+    store.store.write((0..rows).map(|number| Op::Put(token_row(2 * number), Vec::new())).collect()).expect("writes");
+    // The filter reaches these tokens last. Only the first has a row.
+    let (present, absent) = (2 * rows - 2, 2 * rows - 1);
+    let next_step = || lock(&store.memory).next_step(0);
+    let steps_in = |reads: usize| {
+        let mut steps = 0;
+        for number in [present, absent].into_iter().cycle().take(reads) {
+            let before = next_step();
+            assert_eq!(read_now(&store, number).1, usize::from(number == present));
+            steps += usize::from(next_step() != before);
+        }
+        steps
+    };
+    assert_eq!(steps_in(FREE_STEPS), FREE_STEPS);
+    assert_eq!(steps_in(10 * READS_PER_STEP), 10);
+    let left = usize::from(rows).div_ceil(STEP_ROWS) - FREE_STEPS - 10;
+    assert_eq!(steps_in(left * READS_PER_STEP), left);
+    assert_eq!(next_step(), None, "the filter is complete");
+    assert!((0..rows).all(|number| !store.lacks(&TOKENS.prefix(&(token(2 * number),)))));
 }
 
 #[test]

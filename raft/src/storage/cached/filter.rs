@@ -12,6 +12,11 @@ const LAYERS_MAX: usize = 6;
 const PREFIXES_PER_WORD: usize = 4;
 /// The bits that a prefix sets, all in one word.
 const BITS: u32 = 6;
+/// One in this many reads that a filter cannot answer yet takes a step of building it. A step costs far more than the
+/// read, and an inspection makes such reads for each of its tokens in each group.
+pub(super) const READS_PER_STEP: usize = 32;
+/// The steps that need no earlier reads, so that a small table has its filter at once.
+pub(super) const FREE_STEPS: usize = 4;
 
 pub(super) struct Filter {
     pub tag: u8,
@@ -24,6 +29,8 @@ pub(super) struct Filter {
     pub next: Option<Vec<u8>>,
     /// Whether the first step of building it, which a write triggers, is still to come.
     pub is_new: bool,
+    /// The reads that count towards further steps.
+    credit: usize,
 }
 
 /// A number that selects a prefix's word in each layer, and its bits in that word.
@@ -36,8 +43,8 @@ fn word_and_bits(prefix: &[u8]) -> (usize, u64) {
 
 impl Filter {
     pub fn new(tag: u8, prefix_bytes: usize) -> Self {
-        let next = Some(vec![tag]);
-        Self { tag, prefix_bytes, layers: Vec::new(), room: 0, has_overflowed: false, next, is_new: true }
+        let (next, credit) = (Some(vec![tag]), FREE_STEPS * READS_PER_STEP);
+        Self { tag, prefix_bytes, layers: Vec::new(), room: 0, has_overflowed: false, next, is_new: true, credit }
     }
 
     pub fn reset(&mut self) {
@@ -47,6 +54,16 @@ impl Filter {
     /// Whether the stored rows with this prefix have been added.
     pub fn covers(&self, prefix: &[u8]) -> bool {
         self.next.as_ref().is_none_or(|next| prefix < next.as_slice())
+    }
+
+    /// Counts a read that the filter cannot answer yet. Returns whether that read should take the next step.
+    pub fn claim_step(&mut self) -> bool {
+        self.credit += 1;
+        let is_due = self.credit >= READS_PER_STEP;
+        if is_due {
+            self.credit -= READS_PER_STEP;
+        }
+        is_due
     }
 
     pub fn may_have(&self, prefix: &[u8]) -> bool {

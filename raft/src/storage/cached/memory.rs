@@ -146,6 +146,11 @@ impl Memory {
         self.epoch.is_some() && std::mem::take(&mut self.filters[filter].is_new)
     }
 
+    /// Whether a caller who was told [`Presence::NotYetKnown`] should take the next step of building the filter.
+    pub fn claim_step(&mut self, filter: usize) -> bool {
+        self.filters[filter].claim_step()
+    }
+
     /// The filters' `epoch`, and the key at which the scan that builds this filter must continue. None if there is
     /// nothing to scan now.
     pub fn next_step(&self, filter: usize) -> Option<(u64, Vec<u8>)> {

@@ -110,8 +110,8 @@ impl<S: Store + ?Sized> CachedStore<S> {
         Self { memory: Mutex::new(Memory::new(&scope.filters)), scope, store }
     }
 
-    /// Adds the next rows of a table to its filter. Reads call this, so filters are built gradually and startup does
-    /// not wait for a scan.
+    /// Adds the next rows of a table to its filter. Some of the reads call this, so filters are built gradually and
+    /// startup does not wait for a scan.
     fn extend_filter(&self, filter: usize) -> Result<()> {
         let Some((epoch, from)) = lock(&self.memory).next_step(filter) else { return Ok(()) };
         let mut keys = Vec::new();
@@ -254,7 +254,12 @@ impl<S: Store + ?Sized> View<'_, S> {
             match presence {
                 Presence::Absent => return Ok(()),
                 Presence::Possible => {}
-                Presence::NotYetKnown => self.cached.extend_filter(filter)?,
+                Presence::NotYetKnown => {
+                    let is_due = lock(memory).claim_step(filter);
+                    if is_due {
+                        self.cached.extend_filter(filter)?;
+                    }
+                }
             }
         }
         if !scope.remembers(from, to) {

@@ -119,6 +119,7 @@ impl Services {
         });
         let islands = Arc::new(IslandService {
             gate: parts.gate.clone(),
+            admission: parts.admission.clone(),
             groups: parts.groups.clone(),
             replicas: parts.replicas.clone(),
             pipeline: parts.pipeline.clone(),

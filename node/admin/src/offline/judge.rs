@@ -40,10 +40,12 @@ use raft::group::Group;
 use raft::outbox::of_the_cluster;
 use raft::restore::epoch_start;
 use raft::routing::{Routing, Share};
+use tokio::task::yield_now;
 use tokio::time::Instant;
 
 use crate::offline::IslandService;
 use crate::offline::history::DeliveryWait;
+use crate::offline::pace::{NewestAnswers, Turns};
 use crate::offline::restored::Pass;
 
 /// The polling interval for new answers.
@@ -157,8 +159,9 @@ impl IslandService {
         let work = async {
             let (mut batch_size, mut pass) = (BATCH_MAX, Pass::after(Duration::ZERO));
             let mut delivery_wait = BTreeMap::<GroupId, DeliveryWait>::new();
+            let mut newest = NewestAnswers::new();
             loop {
-                let mut is_idle = true;
+                let (begun, mut is_idle) = (Instant::now(), true);
                 for log in self.led_logs() {
                     match self.rescreen_oldest(log, &node, batch_size, delivery_wait.entry(log.id()).or_default()).await
                     {
@@ -179,6 +182,8 @@ impl IslandService {
                 }
                 if is_idle {
                     self.groups.pause(POLL_INTERVAL).await;
+                } else {
+                    self.yield_to_lanes(begun.elapsed(), &mut newest).await;
                 }
             }
         };
@@ -247,6 +252,8 @@ impl IslandService {
         let is_lost = |id| self.groups.is_removed(id) && !removed.contains_key(&id);
         let (mut cases, mut queries, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
         for (index, was_offline) in answers {
+            // Nothing else in this loop yields if the log is on this node.
+            yield_now().await;
             let stored = stored_leaf(audit, index).await?;
             let (header, payload) = match self.open_answer(index, &stored) {
                 Ok(event) => event,
@@ -260,9 +267,9 @@ impl IslandService {
             // Only the first log receives uploads, and this node may have no replica of another.
             let is_marked = audit.id() == FIRST && audit.read(|state| RESTORED_ANSWERS.get(state.0, &index))?.is_some();
             let is_before_restore = is_marked || self.precedes_the_restore(&payload);
-            let rebuilt = self.rebuild_queries(&AuditedAnswer { header: &header, payload: &payload })?;
+            let audited = AuditedAnswer { header: &header, payload: &payload };
             // A connected node had a fresh watch set, so its lookouts are not searched again.
-            let rebuilt = rebuilt.filter(|_| was_offline);
+            let rebuilt = if was_offline { self.rebuild_queries(&audited)? } else { None };
             let range = rebuilt.as_ref().map(|rebuilt| queries.len()..queries.len() + rebuilt.len());
             queries.extend(rebuilt.into_iter().flatten());
             cases.push(Case {
@@ -290,12 +297,14 @@ impl IslandService {
                 self.rescreen_removed(&routing, &removed, *group, &mut cases, &queries).await?;
             }
         }
-        let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_travellers(case)));
+        let turns = Turns::default();
+        let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_travellers(case, &turns)));
         try_join_all(checks).await?;
         Ok((cases, unreadable))
     }
 
-    async fn check_travellers(&self, case: &mut Case) -> Result<(), ApiError> {
+    async fn check_travellers(&self, case: &mut Case, turns: &Turns) -> Result<(), ApiError> {
+        turns.wait().await;
         let audited = AuditedAnswer { header: &case.header, payload: &case.payload };
         case.documents = self.inspector.reported_since(&audited, &lane_visibility(&case.header)?).await?;
         self.check_history(case).await
@@ -355,7 +364,13 @@ impl IslandService {
         versions: Versions,
     ) -> Result<(), ApiError> {
         let (id, now) = (share.id(), share.group().machine().progress().borrow().applied);
-        let oldest = cases.iter().filter_map(|case| case.applied_in_epoch(id, now)).min().unwrap_or(now);
+        // The changes since `oldest` are all read, and only answers that are searched again need them.
+        let oldest = cases
+            .iter()
+            .filter(|case| case.queries.is_some())
+            .filter_map(|case| case.applied_in_epoch(id, now))
+            .min()
+            .unwrap_or(now);
         let oldest =
             if versions == Versions::InForce || planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
         let (replica, routing_and_share, queries) =

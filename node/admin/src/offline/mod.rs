@@ -9,6 +9,7 @@ pub(crate) mod judge;
 mod late_decisions;
 mod late_hit_reviews;
 pub(crate) mod late_hits;
+mod pace;
 mod removed;
 mod restored;
 
@@ -31,7 +32,7 @@ use node_core::audit::island::{ISLAND_AFTER, Island};
 use node_core::audit::{Pipeline, Released};
 use node_core::cluster::placement::Survey;
 use node_core::cluster::scale::Replicas;
-use node_core::gate::{Admitted, Gate, Need};
+use node_core::gate::{Admission, Admitted, Gate, Need};
 use node_core::records::Records;
 use node_core::records::entries::Entries;
 use node_core::records::lane_queries::IslandBacklog;
@@ -68,6 +69,7 @@ fn wrong_state(text: String) -> ApiError {
 #[derive(Clone)]
 pub struct IslandService {
     pub(crate) gate: Arc<Gate>,
+    pub(crate) admission: Admission,
     pub(crate) groups: Groups,
     pub(crate) replicas: Replicas,
     pub(crate) pipeline: Pipeline,

@@ -215,6 +215,12 @@ impl Admission {
         self.0.brakes.clone()
     }
 
+    /// Whether a lane has recently waited for a permit on this node, or got a late answer.
+    #[doc(hidden)]
+    pub fn are_lanes_late(&self) -> bool {
+        self.0.work.are_lanes_late(Instant::now())
+    }
+
     /// Charges a request to its caller's rate limit.
     pub(crate) async fn charge(&self, need: Need, admitted: &Admitted) -> Result<(), ApiError> {
         self.within_rate(admitted.priority(need), admitted, admitted.left().unwrap_or_default()).await

@@ -17,6 +17,10 @@ use super::admission::{lock, nanos};
 /// Faster lane responses are rounded up to this. A doubling of a few milliseconds is jitter, and no reason to throttle
 /// subject queries.
 const LATENCY_FLOOR: Duration = Duration::from_millis(8);
+/// A lane response that takes this long is late: it has used half of the time after which a lane defers its reads.
+const LATE_FROM: Duration = Duration::from_millis(500);
+/// How long lanes count as late after the last one that was.
+const LATE_FOR: Duration = Duration::from_secs(2);
 
 type Queues = Line<oneshot::Sender<bool>>;
 type ByPriority = [IntGauge; Priority::ALL.len()];
@@ -60,17 +64,34 @@ impl PermitMetrics {
 pub(super) struct Permits {
     began: Instant,
     line: Mutex<Queues>,
+    /// When a primary request last found no free permit, or was answered late.
+    lane_late_at: Mutex<Option<Instant>>,
     metrics: PermitMetrics,
 }
 
 impl Permits {
     pub fn new(limit: Limit, metrics: PermitMetrics) -> Arc<Self> {
-        Arc::new(Self { began: Instant::now(), line: Mutex::new(Line::new(limit)), metrics })
+        Arc::new(Self {
+            began: Instant::now(),
+            line: Mutex::new(Line::new(limit)),
+            lane_late_at: Mutex::default(),
+            metrics,
+        })
     }
 
     /// Sets the gauges before the first request.
     pub fn init_gauges(&self, priority: Priority) {
         self.set_gauges(priority, &lock(&self.line), 0);
+    }
+
+    pub fn are_lanes_late(&self, now: Instant) -> bool {
+        lock(&self.lane_late_at).is_some_and(|at| now.saturating_duration_since(at) < LATE_FOR)
+    }
+
+    fn note_late(&self, priority: Priority) {
+        if priority == Priority::Primary {
+            *lock(&self.lane_late_at) = Some(Instant::now());
+        }
     }
 
     /// Waits for a permit, without a time limit if none is given. None if the request is refused.
@@ -83,6 +104,9 @@ impl Permits {
                 call
             })
         });
+        if entry != Entry::In {
+            self.note_late(priority);
+        }
         let is_admitted = match (entry, turn) {
             (Entry::Waits(ticket), Some(turn)) => {
                 let mut queued = Queued { permits: self, priority, ticket, turn, has_reply: false };
@@ -213,6 +237,9 @@ impl Held {
 
 impl Drop for Held {
     fn drop(&mut self) {
+        if self.took.get().is_some_and(|took| *took >= LATE_FROM) {
+            self.permits.note_late(self.priority);
+        }
         let took = self.took.get().copied().map(nanos);
         self.permits.change(self.priority, |line, now| line.leave(self.priority, took, now));
     }
@@ -258,5 +285,38 @@ impl Admitted {
                 waits.is_parked = held.permits.change(held.priority, |line, _| line.park(held.priority));
             }
         }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    fn one_permit() -> Arc<Permits> {
+        Permits::new(Limit::fixed(1), PermitMetrics::new(&Registry::default()).expect("registers"))
+    }
+
+    #[tokio::test]
+    async fn lanes_are_late_for_a_while_after_one_finds_no_permit() {
+        let (permits, begun) = (one_permit(), Instant::now());
+        let _held = permits.acquire(Priority::Primary, None).await.expect("free");
+        assert!(permits.acquire(Priority::Batch, None).now_or_never().is_none());
+        assert!(!permits.are_lanes_late(begun), "a waiting batch does not count");
+        assert!(permits.acquire(Priority::Primary, None).now_or_never().is_none());
+        assert!(permits.are_lanes_late(begun));
+        assert!(!permits.are_lanes_late(Instant::now() + LATE_FOR));
+    }
+
+    #[tokio::test]
+    async fn lanes_are_late_after_a_slow_answer() {
+        for (took, is_late) in [(LATE_FROM / 2, false), (LATE_FROM, true)] {
+            let (permits, begun) = (one_permit(), Instant::now());
+            let permit = permits.acquire(Priority::Primary, None).await.expect("free");
+            permit.held.as_ref().expect("held").took.set(took).expect("not sampled yet");
+            drop(permit);
+            assert_eq!(permits.are_lanes_late(begun), is_late, "{took:?}");
+        }
     }
 }

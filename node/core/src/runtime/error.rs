@@ -225,7 +225,8 @@ impl ApiError {
     }
 
     /// See [`GroupError::is_storage_failure`].
-    pub(crate) fn is_storage_failure(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_storage_failure(&self) -> bool {
         matches!(self, Self::Group(error) if error.is_storage_failure())
     }
 

@@ -117,7 +117,9 @@ impl ManifestScreening {
         visit: &Visit,
         progress: &mut Progress,
     ) -> Result<()> {
-        let Some(Opened { header, body: flight }) = self.manifests.apis_record::<Flight>(id).await? else {
+        let read = self.manifests.try_apis_record::<Flight>(id).await?;
+        let Some(Opened { header, body: flight }) = read.inspect_err(|_| self.metrics.unreadable.note_manifest())?
+        else {
             return Ok(());
         };
         let size = flight.counts.get(Count::Entries) as usize;
@@ -132,6 +134,9 @@ impl ManifestScreening {
         if !matches!(visit, Visit::Review) || flight.counts.get(Count::WithFindings) > 0 {
             let FlightEntries { readable: mut entries, unreadable } =
                 self.manifests.try_flight_entries(&admitted, id).await?;
+            if !unreadable.is_empty() {
+                self.metrics.unreadable.note_manifest();
+            }
             for (entry, error) in unreadable.iter().filter(|(entry, _)| !progress.incomplete.contains(*entry)) {
                 tracing::warn!(%error, flight = %id, %entry, "cannot read a manifest entry; screening the others");
             }

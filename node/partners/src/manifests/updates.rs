@@ -71,13 +71,16 @@ impl ManifestService {
         Ok(declared.filter(keeps_its_updates).map(|it| it.name).collect())
     }
 
-    /// An entry of the caller's agency whose result is not acknowledged.
-    async fn updated_entry(&self, admitted: &Admitted, id: RecordId) -> Result<Option<Opened<Passenger>>> {
-        match self.manifests.apis_record::<Passenger>(id).await? {
-            Some(entry) if entry.header.owner == admitted.caller.agency && entry.body.has_update() => {
-                Ok(self.manifests.apis_record::<Flight>(entry.body.flight).await?.and(Some(entry)))
+    /// An entry of the caller's agency whose result is not acknowledged. The inner error is that of an unreadable entry
+    /// or flight, which must not hold up the updates of others.
+    async fn updated_entry(&self, admitted: &Admitted, id: RecordId) -> Result<Result<Option<Opened<Passenger>>>> {
+        let read = self.manifests.try_apis_record::<Passenger>(id).await?;
+        match read {
+            Ok(Some(entry)) if entry.header.owner == admitted.caller.agency && entry.body.has_update() => {
+                let flight = self.manifests.try_apis_record::<Flight>(entry.body.flight).await?;
+                Ok(flight.map(|flight| flight.and(Some(entry))))
             }
-            _ => Ok(None),
+            other => Ok(other.map(|_| None)),
         }
     }
 
@@ -89,7 +92,7 @@ impl ManifestService {
         self.require_carrier(admitted, &request.interface, Direction::Outbound).await?;
         let others = self.other_carriers(&request.interface)?;
         // A stale replica could repeat a `board` result that has since been withdrawn.
-        let reachable = self.vetting.reachable(admitted).await?;
+        let mut reachable = self.vetting.reachable(admitted).await?;
         let (mut walk, mut page) = (
             self.manifests.walk_listing(admitted, Listing::Updates(&admitted.caller.agency)),
             Page::new(request.page_size)?,
@@ -100,7 +103,16 @@ impl ManifestService {
             if !reachable.has(row.id) {
                 continue;
             }
-            let Some(entry) = self.updated_entry(admitted, row.id).await? else { continue };
+            let entry = match self.updated_entry(admitted, row.id).await? {
+                Ok(Some(entry)) => entry,
+                Ok(None) => continue,
+                Err(error) => {
+                    tracing::warn!(%error, entry = %row.id, "cannot read a boarding update; listing the others");
+                    self.metrics.unreadable.note_manifest();
+                    reachable.missing.insert(self.shards.routing()?.holder(row.id.slot())?.id());
+                    continue;
+                }
+            };
             if others.contains(&entry.body.interface) {
                 continue;
             }
@@ -137,10 +149,14 @@ impl ManifestService {
             };
             if !reachable.has(id) {
                 outcome = reachable.whole();
-            } else if let Some(entry) =
-                self.updated_entry(admitted, id).await?.filter(|it| it.body.vetting.sequence == sequence)
-            {
-                flights.entry(entry.body.flight).or_default().insert(id, sequence);
+                continue;
+            }
+            match self.updated_entry(admitted, id).await? {
+                Ok(Some(entry)) if entry.body.vetting.sequence == sequence => {
+                    flights.entry(entry.body.flight).or_default().insert(id, sequence);
+                }
+                Ok(_) => {}
+                Err(error) => outcome = Err(error),
             }
         }
         for (flight, delivered) in flights {
@@ -155,7 +171,7 @@ impl ManifestService {
             let ids = Vec::from_iter(delivered.keys().copied());
             self.vetting.amend_flight(admitted, amendment, ids).await?;
         }
-        // Fail only now, so that the updates of the other groups are not sent again.
+        // Fail only now, so that the other updates are not sent again.
         outcome?;
         self.manifests
             .release_apis(admitted, EventKind::BoardingUpdate, Vec::new(), v1::AcknowledgeBoardingResponse::default())

@@ -36,6 +36,8 @@ const TIME_SLICE: Duration = Duration::from_secs(1);
 const REVIEW: Duration = Duration::from_secs(60);
 /// Flights that are read together.
 const PAGE: usize = 128;
+/// Stands for the version of a flight whose row is damaged. It keeps the flight in the backlog until it can be read.
+const UNKNOWN_VERSION: u64 = u64::MAX;
 
 /// A flight that this node watches.
 struct Watched {
@@ -185,15 +187,31 @@ impl ManifestScreening {
         let (tokens, mut after, mut flights) = ([self.records.case_token(&Listing::Watched.key())], None, Vec::new());
         loop {
             let rows = self.store.timeline_in(share.slots(), &tokens, after, PAGE).await?;
-            let wanted = Vec::from_iter(rows.iter().map(|row| (APIS, row.id, None)));
-            let records = self.store.get_many(&wanted).await?;
-            flights.extend(records.into_iter().flatten().map(|record| (record.header.id, record.header.version)));
+            let ids = Vec::from_iter(rows.iter().map(|row| row.id));
+            flights.extend(self.flight_versions(&ids).await?);
             if rows.len() < PAGE {
                 return Ok(flights);
             }
             after = rows.last().copied();
             tokio::task::yield_now().await;
         }
+    }
+
+    /// The versions of those flights that exist. One damaged row does not hide the others.
+    async fn flight_versions(&self, ids: &[RecordId]) -> Result<Vec<(RecordId, u64)>> {
+        let wanted = Vec::from_iter(ids.iter().map(|id| (APIS, *id, None)));
+        match self.store.get_many(&wanted).await {
+            Err(error) if error.is_storage_failure() => {}
+            records => return Ok(records?.into_iter().flatten().map(|it| (it.header.id, it.header.version)).collect()),
+        }
+        let mut versions = Vec::new();
+        for &id in ids {
+            match self.store.get(APIS, id).await {
+                Err(error) if error.is_storage_failure() => versions.push((id, UNKNOWN_VERSION)),
+                record => versions.extend(record?.map(|it| (id, it.header.version))),
+            }
+        }
+        Ok(versions)
     }
 
     /// Screens the travellers that the changed records may affect. If the changes are unknown, every flight joins the
@@ -206,12 +224,20 @@ impl ManifestScreening {
         watch: &mut Watch,
     ) -> Result<()> {
         let polled = watch.changes.poll(routing).await?;
-        let changed = match polled.as_deref() {
-            None | Some([]) => None,
-            Some(records) => Some(self.visit_for(records)?),
+        let (changed, has_gap) = match polled.as_deref() {
+            None => (None, true),
+            Some([]) => (None, false),
+            Some(records) => match self.visit_for(records) {
+                Ok(visit) => (Some(visit), false),
+                // Failing would discard the watch, and so restart every flight's grace time.
+                Err(error) => {
+                    tracing::warn!(%error, "cannot read a changed record; screening all expected travellers again");
+                    (None, true)
+                }
+            },
         };
         let has_gone_stale = watch.has_gone_stale(self.watch_set_age());
-        if polled.is_none() || has_gone_stale || watch.policies != policies {
+        if has_gap || has_gone_stale || watch.policies != policies {
             watch.policies = policies;
             // A new watch's first poll always reports a gap, and has no earlier screening to distrust.
             let visited = watch.flights.values_mut().filter(|flight| flight.written.is_some());

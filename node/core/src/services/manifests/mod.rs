@@ -121,6 +121,22 @@ impl ManifestReader {
         self.open_apis_record(self.store.get(APIS, id).await?)
     }
 
+    /// Like [`Self::apis_record`]. The inner error is that of a record that is damaged or cannot be decrypted.
+    #[doc(hidden)]
+    pub async fn try_apis_record<T: RecordType>(&self, id: RecordId) -> Result<Result<Option<Opened<T>>>> {
+        self.try_open_apis_record(self.store.get(APIS, id).await)
+    }
+
+    fn try_open_apis_record<T: RecordType>(
+        &self,
+        read: Result<Option<StoredRecord>>,
+    ) -> Result<Result<Option<Opened<T>>>> {
+        match read {
+            Err(error) if error.is_storage_failure() => Ok(Err(error)),
+            record => Ok(self.open_apis_record(record?)),
+        }
+    }
+
     pub fn open_apis_record<T: RecordType>(&self, record: Option<StoredRecord>) -> Result<Option<Opened<T>>> {
         let record = record.filter(|record| record.header.kind == T::KIND);
         record.map(|record| Ok(Opened { body: self.records.decrypt_as(&record)?, header: record.header })).transpose()
@@ -172,11 +188,8 @@ impl ManifestReader {
         let (mut walk, mut entries) = (self.walk_listing(admitted, Listing::Entries(flight)), FlightEntries::default());
         walk.slots = Some([flight.slot()].into_iter().collect());
         while let Some(row) = walk.next_row().await? {
-            let entry = match walk.record(row).await {
-                Err(error) if error.is_storage_failure() => Err(error),
-                record => self.open_apis_record::<Passenger>(record?),
-            };
-            match entry {
+            let read = walk.record(row).await;
+            match self.try_open_apis_record::<Passenger>(read)? {
                 Ok(entry) => entries.readable.extend(entry),
                 Err(error) => entries.unreadable.extend([(row.id, error)]),
             }

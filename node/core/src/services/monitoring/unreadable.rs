@@ -11,14 +11,16 @@ use tokio::time::Instant;
 use crate::services::gap_texts::UNREADABLE_RECORD;
 
 /// How long each condition lasts after its last cause. A traveller may not return soon, but a delivery is retried on
-/// every pass over the backlog.
+/// every pass over the backlog, and a flight is read again within seconds.
 const RECORD_LASTS: Duration = Duration::from_secs(3_600);
 const DECISION_LASTS: Duration = Duration::from_secs(60);
+const MANIFEST_LASTS: Duration = Duration::from_secs(60);
 
 #[derive(Default)]
 struct LastMet {
     record: Option<Instant>,
     decision: Option<Instant>,
+    manifest: Option<Instant>,
 }
 
 /// When this node last met unreadable data. It is kept only in memory, and shared by the clones.
@@ -42,6 +44,12 @@ impl UnreadableData {
         self.last_met().decision = Some(Instant::now());
     }
 
+    /// Notes that an unreadable flight or manifest entry keeps a boarding result from being checked or sent.
+    #[doc(hidden)]
+    pub fn note_manifest(&self) {
+        self.last_met().manifest = Some(Instant::now());
+    }
+
     pub(crate) fn conditions(&self, now: Instant) -> Vec<NodeCondition> {
         let last = self.last_met();
         let is_recent =
@@ -55,6 +63,8 @@ impl UnreadableData {
         let mut conditions = Vec::new();
         if is_recent(last.record, RECORD_LASTS) {
             conditions.push(condition("record-unreadable", "A lane could not read a record within the last hour"));
+        } else if is_recent(last.manifest, MANIFEST_LASTS) {
+            conditions.push(condition("record-unreadable", "A flight or manifest entry cannot be read"));
         }
         if is_recent(last.decision, DECISION_LASTS) {
             conditions.push(condition("decision-unreadable", "Unreadable data keeps an offline decision undelivered"));
@@ -75,6 +85,10 @@ mod tests {
             |after: Duration| Vec::from_iter(data.conditions(Instant::now() + after).into_iter().map(|it| it.code));
         data.note_answer(&answer(format!("traveller 1: name: {UNREADABLE_RECORD}")));
         assert!(codes(Duration::ZERO).is_empty());
+
+        data.note_manifest();
+        assert_eq!(codes(Duration::ZERO), ["record-unreadable"]);
+        assert!(codes(MANIFEST_LASTS).is_empty());
 
         data.note_answer(&answer(format!("traveller 2: records: {UNREADABLE_RECORD}")));
         data.note_decision();

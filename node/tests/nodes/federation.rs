@@ -1,6 +1,6 @@
 //! Federated queries through the API. The tests play the gateway.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use model::access::function::Function::*;
 use model::access::principal::Category::General;
@@ -251,6 +251,20 @@ fn f55_a_query_that_is_prepared_within_a_lanes_tick_lacks_only_enhanced_numbers(
     assert_ne!(answer["verdict"]["advice"].as_str().unwrap(), "go", "the partner has not answered: {answer}");
     let sent = ncic.answer(json!({}))["subjects"].to_string();
     assert!(!sent.contains("2220002") && sent.contains("P1234567"), "{sent}");
+}
+
+/// Only the lower bound is asserted, which no load can break.
+#[test]
+fn f55_a_query_is_held_for_a_tick_if_enhanced_documents_are_hidden_from_its_caller() {
+    let hub = hub();
+    hub.agree("FBI", "isa", json!({}));
+    Relay::declared(&hub, "ncic");
+    let bob = hub.user("bob");
+    for _ in 0..10 {
+        let begun = Instant::now();
+        query_partners(&bob, json!({"travellers": [{"name": "Ivan Petrov", "document": "P1234567"}]}));
+        assert!(begun.elapsed() >= node_core::services::requests::TICK);
+    }
 }
 
 #[test]

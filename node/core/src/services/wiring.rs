@@ -147,6 +147,12 @@ impl Core {
             entries: parts.entries.clone(),
             shards: shards.clone(),
         });
+        let crossings = Arc::new(CrossingReader {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            documents: documents.clone(),
+        });
         let consultations = Arc::new(Consultations {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
@@ -158,7 +164,9 @@ impl Core {
             shards: shards.clone(),
             writer: writer.clone(),
             documents: documents.clone(),
+            crossings: crossings.clone(),
             links: links.clone(),
+            work: parts.work,
             federation: Arc::default(),
         });
         let searcher = Arc::new(Searcher {
@@ -172,12 +180,6 @@ impl Core {
             consultations: consultations.clone(),
             matching: Arc::default(),
             screening_agency: Arc::default(),
-        });
-        let crossings = Arc::new(CrossingReader {
-            gate: parts.gate.clone(),
-            records: parts.records.clone(),
-            store: parts.store.clone(),
-            documents: documents.clone(),
         });
         let redactor = Arc::new(AuditRedactor {
             gate: parts.gate.clone(),

@@ -22,7 +22,9 @@ use crate::gate::{Admitted, Gate};
 use crate::records::Records;
 use crate::records::entries::{Batch, Entries, Expect, is_conflict};
 use crate::records::store::RecordStore;
+use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
+use crate::services::crossings::CrossingReader;
 use crate::services::documents::DocumentLookup;
 use crate::services::partners::directory::{Partner, query_owner};
 use crate::services::partners::link::PartnerLinks;
@@ -139,7 +141,9 @@ pub struct Consultations {
     pub(crate) shards: Arc<Shards>,
     pub(crate) writer: Arc<RecordWriter>,
     pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) crossings: Arc<CrossingReader>,
     pub(crate) links: Arc<PartnerLinks>,
+    pub(crate) work: Work,
     pub federation: Arc<FederationState>,
 }
 
@@ -178,11 +182,7 @@ impl Consultations {
         let mut query = match (&earlier, &wanted.prepared) {
             (Some(earlier), _) => earlier.query.clone(),
             (None, Some(prepared)) => prepared.clone()?,
-            (None, None) => {
-                let mut query = Box::pin(self.partner_subjects(requester, &wanted.request)).await?;
-                Box::pin(self.add_chip_subjects(requester, &mut query, &wanted.chip_zones)).await?;
-                query
-            }
+            (None, None) => Box::pin(self.prepare_and_hold(requester, &wanted.request, &wanted.chip_zones)).await?,
         };
         if earlier.is_none() {
             (query.user, query.expires_ms) = (query_owner(requester), requester.at.after(KEPT_MS).0);

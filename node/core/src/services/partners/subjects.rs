@@ -1,5 +1,6 @@
 //! What partners are told about a party. Scans, social security numbers and enhanced documents (F55) are never sent.
 
+use model::access::function::Function;
 use model::base::error::Invalid;
 use model::base::limits::TRAVELLERS_MAX;
 use model::identity::birth_date::is_impossible;
@@ -18,6 +19,7 @@ use crate::services::crossings::padding::Tick;
 use crate::services::partners::consult::Consultations;
 use crate::services::partners::follow::concerns_partners;
 use crate::services::partners::stored::{Query, SubjectDigest};
+use crate::services::requests::{TICK, tick_after};
 
 /// The most subjects in one query. A traveller's details can be read in several ways, and each reading is a subject.
 const SUBJECTS_MAX: usize = 4 * TRAVELLERS_MAX;
@@ -106,10 +108,31 @@ impl Consultations {
         admitted: &Admitted,
         request: &message::AskPartnersRequest,
     ) -> Result<Query, ApiError> {
+        self.prepare_and_hold(admitted, request, &[]).await
+    }
+
+    /// Works out a query outside a lane's tick. That looks up numbers among hidden documents, so it has a tick of its
+    /// own, unless the caller may see enhanced documents at a lane.
+    pub(super) async fn prepare_and_hold(
+        &self,
+        admitted: &Admitted,
+        request: &message::AskPartnersRequest,
+        chip_zones: &[String],
+    ) -> Result<Query, ApiError> {
         let inputs = inputs_of(request)?;
+        let at_a_lane = self.gate.with_function(admitted, Function::PrimaryQuery);
+        let sees_enhanced = at_a_lane.is_some_and(|it| self.crossings.sees_enhanced_documents(&it));
         // Only a current copy of every slot shows which numbers are those of enhanced documents.
         self.store.catch_up(None, admitted.left()?).await?;
-        self.query_of(admitted, request, inputs).await
+        let begun = Instant::now();
+        // An error is held too.
+        let query = self.query_of(admitted, request, inputs, chip_zones).await;
+        if !sees_enhanced {
+            admitted.end_load_sample();
+            let _parked = admitted.park();
+            self.work.hold_until(tick_after(begun, Instant::now(), TICK)).await;
+        }
+        query
     }
 
     /// Works out a lane's query while its tick is running, because that looks up numbers among hidden documents. None
@@ -136,9 +159,7 @@ impl Consultations {
             // The round's documents cannot replace this, because they may lack one that has just been issued.
             self.store.catch_up(None, time).await?;
             tick.leave_out(begun.elapsed());
-            let mut query = self.query_of(admitted, request, inputs).await?;
-            self.add_chip_subjects(admitted, &mut query, chip_zones).await?;
-            Ok::<_, ApiError>(query)
+            self.query_of(admitted, request, inputs, chip_zones).await
         };
         Some(timeout(time, Box::pin(prepare)).await.unwrap_or(Err(ApiError::Deadline)))
     }
@@ -149,27 +170,19 @@ impl Consultations {
         admitted: &Admitted,
         request: &message::AskPartnersRequest,
         inputs: Vec<(u32, Input<'_>)>,
+        chip_zones: &[String],
     ) -> Result<Query, ApiError> {
         let mut query = Query { digests: self.subject_digests(admitted, request), ..Query::default() };
         for (traveller, input) in inputs {
             self.add_subjects(admitted, &mut query, traveller, input).await?;
         }
-        Ok(query)
-    }
-
-    /// Adds the identities that only the travellers' chips have.
-    pub(super) async fn add_chip_subjects(
-        &self,
-        admitted: &Admitted,
-        query: &mut Query,
-        zones: &[String],
-    ) -> Result<(), ApiError> {
-        for (traveller, mrz) in (1_u32..).zip(zones) {
+        // Add the identities that only the travellers' chips have.
+        for (traveller, mrz) in (1_u32..).zip(chip_zones) {
             if !mrz.is_empty() {
-                self.add_subjects(admitted, query, traveller, Input { mrz, ..Input::default() }).await?;
+                self.add_subjects(admitted, &mut query, traveller, Input { mrz, ..Input::default() }).await?;
             }
         }
-        Ok(())
+        Ok(query)
     }
 
     /// A digest of each traveller and of the plate, by position. A scan and its typed fields have the same digest.

@@ -85,7 +85,8 @@ pub(crate) struct Pair<'a, T> {
     pub asked: &'a [Token],
     pub name: &'a ListedName<'a, T>,
     pub copy: Option<Copied>,
-    pub has_birth_date: bool,
+    /// Whether the query has a birth date that the listed entry does not share.
+    pub has_own_date: bool,
 }
 
 impl<T: Borrow<Token>> Pair<'_, T> {
@@ -104,7 +105,7 @@ impl<T: Borrow<Token>> Pair<'_, T> {
         }
         let evidence = evidence(names);
         let bits = most.min(evidence.max(if evidence >= POSSIBLE_FROM { POSSIBLE } else { COMPARED_FROM }));
-        let is_doubtful = may_be_sisters(names) || (self.has_birth_date && names.may_be_surname);
+        let is_doubtful = may_be_sisters(names) || (self.has_own_date && names.may_be_surname);
         Weight { bits, beyond_doubt: bits.min(if is_doubtful { COMPARED_FROM } else { evidence }) }
     }
 

@@ -184,6 +184,15 @@ fn a_traveller_is_no_hit_on_a_firm_or_vessel_that_has_only_their_surname() {
 }
 
 #[test]
+fn a_person_listed_as_a_firm_is_a_hit_with_the_same_birth_date() {
+    let mut lookout = listed(SubjectKind::Business, "Tavanpour");
+    lookout.birth_dates = vec!["1968-10-15".parse().expect("a date")];
+    let born = |date: &str| Query { birth_date: Some(date.parse().expect("a date")), ..named("Javad Tavanpour") };
+    assert_eq!(grade(&lookout, born("1968-10-15")), Grade::Hit);
+    assert_ne!(grade(&lookout, born("1991-02-03")), Grade::Hit);
+}
+
+#[test]
 fn a_rare_brand_hits_alone_and_a_given_name_is_not_a_vessel() {
     let firm = listed(SubjectKind::Business, "Ningbo Veltrion Marine Equipment Co., Ltd.");
     assert_eq!(grade(&firm, named("Veltrion")), Grade::Hit);

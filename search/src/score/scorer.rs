@@ -310,15 +310,15 @@ impl<'a> Scorer<'a> {
 
     /// Scores a record; the same as [`score`].
     pub fn score(&mut self, lookout: &Lookout, record: &PreparedRecord) -> Scored {
-        self.score_with(lookout, |scorer, conflict| scorer.name(lookout, record, conflict))
+        self.score_with(lookout, |scorer, date| scorer.name(lookout, record, date))
     }
 
-    /// Scores a lookout. `best_name` is told whether the birth dates conflict, and returns the name that agrees best
+    /// Scores a lookout. `best_name` is given the evidence from the birth dates, and returns the name that agrees best
     /// with its text.
     pub(crate) fn score_with<'l>(
         &mut self,
         lookout: &'l Lookout,
-        best_name: impl FnOnce(&mut Self, bool) -> Option<(NameFound, &'l str)>,
+        best_name: impl FnOnce(&mut Self, Option<i32>) -> Option<(NameFound, &'l str)>,
     ) -> Scored {
         let (query, mut tally) = (self.query, Tally::default());
         let (document_state, missing) = numbers::add(query, self.prepared, lookout, &mut tally);
@@ -327,10 +327,10 @@ impl<'a> Scorer<'a> {
         let born = born.filter_map(|queried| Some((*queried, birth::best(*queried, &lookout.birth_dates)?)));
         // On a tie, the first date wins.
         let born = born.min_by_key(|(_, (_, verdict))| Reverse(verdict.gain));
-        let conflict = born.is_some_and(|(_, (_, verdict))| verdict.gain < 0);
+        let date = born.map(|(_, (_, verdict))| verdict.gain);
         let mut name = None;
         if let Some(queried) = query.name.as_deref()
-            && let Some((found, text)) = best_name(self, conflict)
+            && let Some((found, text)) = best_name(self, date)
         {
             add_name(&found, queried, text, &mut tally);
             name = Some(found);
@@ -405,7 +405,7 @@ impl<'a> Scorer<'a> {
         names: &[ListedName<'_, T>],
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<(Score, NameFound, bool)> {
-        let name = self.best_name(names, body.is_person, date.is_some_and(|gain| gain < 0), compare)?;
+        let name = self.best_name(names, body.is_person, date, compare)?;
         if name.alignment.words == 0 && !name.explained_as_copy {
             return Some((scaled(name.bits), name, false));
         }
@@ -418,16 +418,18 @@ impl<'a> Scorer<'a> {
         Some((scaled(bits), name, country == COUNTRY_SAME))
     }
 
-    /// The best matching name. `compare` takes a reading, one of its words and a listed word.
+    /// The best matching name. `date` is the evidence from the birth dates. `compare` takes a reading, one of its words
+    /// and a listed word.
     fn best_name<T: Borrow<Token>>(
         &mut self,
         names: &[ListedName<'_, T>],
         is_person: bool,
-        conflict: bool,
+        date: Option<i32>,
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
         let (mut best, mut bits_beyond_doubt) = (None::<NameFound>, NOTHING);
-        let (mut bits_of_real_name, has_birth_date) = (NOTHING, !self.prepared.birth_dates.is_empty());
+        let (mut bits_of_real_name, conflict) = (NOTHING, date.is_some_and(|gain| gain < 0));
+        let has_own_date = !self.prepared.birth_dates.is_empty() && date.is_none_or(|gain| gain <= 0);
         let counts = |name: &ListedName<'_, T>| !(self.query.without_weak_aliases && name.is_weak);
         let in_common = |name: &ListedName<'_, T>| Some(self.prepared.originals.as_ref()?.in_common(name.letters?.row));
         let in_common = names.iter().filter(|name| counts(name)).filter_map(in_common).max();
@@ -454,7 +456,7 @@ impl<'a> Scorer<'a> {
                 let explained_as_copy = as_copy > by_words && alignment.whole.is_none();
                 let weight = as_copy.max(by_words).map(|most| match is_person {
                     true => Weight::certain(most),
-                    false => firm::Pair { alignment: &alignment, asked: &reading.tokens, name, copy, has_birth_date }
+                    false => firm::Pair { alignment: &alignment, asked: &reading.tokens, name, copy, has_own_date }
                         .weight(most, self.tables),
                 });
                 let of_alias = |bits: Option<i32>| bits.map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
@@ -499,12 +501,12 @@ impl<'a> Scorer<'a> {
         &mut self,
         lookout: &'l Lookout,
         record: &PreparedRecord,
-        conflict: bool,
+        date: Option<i32>,
     ) -> Option<(NameFound, &'l str)> {
         let (readings, tables) = (&self.prepared.readings, self.tables);
         let compare = |reading: usize, word: usize, held: &Token| readings[reading].words[word].likeness(held, tables);
         let names: Vec<_> = record.names.iter().map(PreparedName::borrowed).collect();
-        let found = self.best_name(&names, record.traits.is_person, conflict, compare)?;
+        let found = self.best_name(&names, record.traits.is_person, date, compare)?;
         let text = text_of(&record.names[found.prepared], lookout);
         Some((found, text))
     }

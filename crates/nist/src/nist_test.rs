@@ -147,6 +147,15 @@ fn a_passport_number_of_letters_and_zeros_is_a_document() {
 }
 
 #[test]
+fn a_number_in_other_digits_is_no_placeholder() {
+    let number = "١٢٣ ٤٥٦٧٨٩";
+    let message = transaction(&[(14, number), (17, &format!("PP-{number}")), (18, "EK,BO")], &[]);
+    let data = read(&message, "lookout").expect("valid").data.expect("valid");
+    let documents = data["documents"].as_array().expect("a list");
+    assert_eq!(Vec::from_iter(documents.iter().map(|it| &it["number"])), [&json!(number); 2]);
+}
+
+#[test]
 fn a_fault_names_its_field_and_cause() {
     let (whole, name) = (booking(), (18, "EK,BO"));
     let mut deletes_photograph = Transaction::read(&whole).expect("valid");

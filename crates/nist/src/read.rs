@@ -84,13 +84,13 @@ fn identity(header: &Record<'_>, text: &Record<'_>, is_deletion: bool) -> Result
 /// Whether a number stands for "unknown", such as `000000000`, `999-99-9999` or `NONE`.
 fn is_placeholder(number: &str) -> bool {
     let is_nines = number.chars().filter(|it| it.is_alphanumeric()).all(|it| it == '9');
-    is_nines || !number.bytes().any(|it| (b'1'..=b'9').contains(&it))
+    is_nines || !number.contains(|it: char| it.is_numeric() && it != '0')
 }
 
 /// The same for a field whose real numbers may consist of letters and zeros alone, as a passport's can.
 fn is_other_placeholder(number: &str) -> bool {
     let plain = number.replace(|it: char| !it.is_alphanumeric(), "").to_uppercase();
-    let is_phrase = number.trim().contains(' ') && !number.contains(|it: char| it.is_ascii_digit());
+    let is_phrase = number.trim().contains(' ') && !number.contains(char::is_numeric);
     is_phrase
         || ["NONE", "NA", "NIL", "NULL", "TBD", "UNAVAILABLE", "UNK", "UNKNOWN"].contains(&plain.as_str())
         || ['0', '9', 'X'].into_iter().any(|filler| plain.chars().all(|it| it == filler))

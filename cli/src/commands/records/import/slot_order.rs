@@ -1,5 +1,5 @@
-//! Regroups the entries of a long list so that each batch falls into a few neighbouring slots. Nodes store records by
-//! slot, so such a batch is read and written in one place, and updates fewer per-slot storage rows.
+//! Regroups the entries of a long list so that each batch falls into a few slots of a few records groups. Each group
+//! that a batch reaches costs a log entry, an audit event and a watch mark, and each slot has rows of its own to update.
 
 use client::{Entry, IMPORT_BATCH_BYTES_MAX, entry_bytes};
 use model::base::ids::RecordId;
@@ -9,10 +9,19 @@ use model::base::limits::{IMPORT_BATCH_MAX, SLOTS};
 /// and a short list stays in order.
 const UNSORTED: usize = 2_048;
 /// The most entries, and their encoded bytes, that are held back.
-const HELD_MAX: usize = 8_192;
+const HELD_MAX: usize = 32_768;
 const HELD_BYTES_MAX: usize = 4 << 20;
+/// The distance between two slots that are sent one after the other. A new cluster deals its slots to its groups in
+/// turn, so with 2, 4, 8 or 16 groups such slots share a group. A split divides a group's slots into two ranges, so a
+/// longer stride would spread a batch over more groups of a cluster that has grown.
+const STRIDE: usize = 16;
 
-/// Buffers entries by slot, and takes batches from the slots in round-robin order.
+/// The slot that is sent after this one. A round visits every slot once.
+fn slot_after(slot: usize) -> usize {
+    if slot + STRIDE < usize::from(SLOTS) { slot + STRIDE } else { (slot + 1) % STRIDE }
+}
+
+/// Buffers entries by slot, and takes batches from the slots in rounds.
 pub struct SlotOrder<E> {
     /// The source that the records' ids derive from. None: entries are passed on as they come.
     source: Option<String>,
@@ -57,7 +66,7 @@ impl<E: Entry> SlotOrder<E> {
             if slot.is_empty() {
                 // Frees its memory until the next round.
                 *slot = Vec::new();
-                self.next_slot = (self.next_slot + 1) % usize::from(SLOTS);
+                self.next_slot = slot_after(self.next_slot);
                 continue;
             }
             let fits = |(_, bytes): &mut (E, usize)| batch.is_empty() || batch_bytes + *bytes <= IMPORT_BATCH_BYTES_MAX;
@@ -76,6 +85,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use client::v1::{ImportEntry, Lookout};
+    use model::cluster::slots::SlotMap;
 
     use super::*;
 
@@ -116,6 +126,27 @@ mod tests {
         let slot = |entry: &ImportEntry| RecordId::of_source("list", &entry.source_ref).slot();
         let slots = |at: usize| BTreeSet::from_iter(sent[at].iter().map(slot)).len();
         assert!(slots(0) > 200 && slots(100) < 40, "{} and {}", slots(0), slots(100));
+    }
+
+    #[test]
+    fn a_round_visits_every_slot_once() {
+        let mut round = Vec::from_iter(std::iter::successors(Some(0), |it| Some(slot_after(*it))).take(SLOTS.into()));
+        assert_eq!(round.last().copied().map(slot_after), Some(0));
+        round.sort_unstable();
+        assert!(round.into_iter().eq(0..usize::from(SLOTS)));
+    }
+
+    #[test]
+    fn a_batch_in_a_long_list_reaches_few_of_sixteen_groups() {
+        let (sent, map) = (batches(Some("list"), 100_000, IMPORT_BATCH_MAX, 0), SlotMap::even(16));
+        let (mut of_new_cluster, mut of_split_cluster) = (0, 0);
+        for batch in &sent {
+            let slots = Vec::from_iter(batch.iter().map(|it| RecordId::of_source("list", &it.source_ref).slot()));
+            of_new_cluster += BTreeSet::from_iter(slots.iter().map(|slot| map.owner(*slot))).len();
+            of_split_cluster += BTreeSet::from_iter(slots.iter().map(|slot| slot.0 / (SLOTS / 16))).len();
+        }
+        assert!(of_new_cluster < 2 * sent.len(), "{of_new_cluster} commands for {} batches", sent.len());
+        assert!(of_split_cluster < 5 * sent.len(), "{of_split_cluster} commands for {} batches", sent.len());
     }
 
     #[test]

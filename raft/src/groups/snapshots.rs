@@ -1,4 +1,7 @@
 //! When a group takes a snapshot, and how much of its log it keeps: by the number of entries and by their bytes.
+//!
+//! A snapshot shares the state's files until compactions replace them, and then holds them alone. During a bulk load
+//! each snapshot would soon be a full copy of the state, so one that has become costly is replaced and dropped early.
 
 use std::time::Duration;
 
@@ -10,6 +13,10 @@ use crate::log_store::Sizes;
 
 /// A purge waits until it drops this many entries, or a quarter of [`LogLimits::snapshot_bytes`].
 const PURGED_AT_ONCE: u64 = 256;
+/// How often the disk use of a replica's snapshots is measured.
+const MEASURE_EVERY: Duration = Duration::from_secs(10);
+/// A snapshot is costly once the files that it no longer shares exceed this fraction (1/n) of the state.
+const OVERHEAD_SHARE: u64 = 4;
 
 /// The limits on each group's log in bytes. [`Timings`] has those in entries, and whichever is reached first applies.
 #[doc(hidden)]
@@ -17,8 +24,8 @@ const PURGED_AT_ONCE: u64 = 256;
 pub struct LogLimits {
     /// Bytes of entries since the last snapshot after which the next one is taken.
     pub snapshot_bytes: u64,
-    /// The least time from the start or the previous snapshot to one that only `snapshot_bytes` asks for. Each snapshot
-    /// flushes the state and holds up writes briefly.
+    /// The least time from the start or the previous snapshot to one that only `snapshot_bytes` or a costly snapshot
+    /// asks for. Each snapshot flushes the state and holds up writes briefly.
     pub snapshot_pause: Duration,
     /// Bytes of entries kept before a snapshot.
     pub keep_bytes: u64,
@@ -67,6 +74,25 @@ impl Policy {
             || (is_large && since_last >= self.limits.snapshot_pause)
     }
 
+    fn is_costly(&self, overhead: u64, state_bytes: u64) -> bool {
+        overhead > self.limits.snapshot_bytes.max(state_bytes / OVERHEAD_SHARE)
+    }
+
+    /// Whether a costly snapshot may be replaced now. Without a new entry, the same one would be used again.
+    fn may_replace(&self, log: Extent, since_last: Duration) -> bool {
+        log.applied > log.snapshot && since_last >= self.limits.snapshot_pause
+    }
+
+    async fn has_costly_snapshot(&self, group: &Group) -> bool {
+        match group.machine().snapshot_overhead().await {
+            Ok(overhead) => overhead > 0 && self.is_costly(overhead, group.machine().store().live_bytes()),
+            Err(error) => {
+                tracing::warn!(group = %group.id(), %error, "the disk use of snapshots was not measured");
+                false
+            }
+        }
+    }
+
     /// The index up to which the log should be purged now. The snapshot always covers it.
     fn purge_due(&self, log: Extent, sizes: &Sizes) -> Option<u64> {
         let keeping = |bytes| sizes.cut_keeping(bytes, log.snapshot);
@@ -89,16 +115,26 @@ impl Groups {
     /// [`Group::purge`] spares what a backup or the receiver of a snapshot needs. Runs until it is dropped.
     pub(super) async fn keep_snapshots(self, group: Group) {
         let (store, mut last_attempt) = (self.log_of(group.id()), Instant::now());
+        let mut last_measured = last_attempt;
         loop {
             group.pause(POLL_INTERVAL).await;
             let limits = self.0.log_limits.get().copied().unwrap_or_default();
-            let (policy, mut log) = (Policy { timings: self.0.timings, limits }, Extent::of(&group));
-            if store.with_sizes(|sizes| policy.is_snapshot_due(log, sizes, last_attempt.elapsed())) {
+            let (policy, mut is_costly) = (Policy { timings: self.0.timings, limits }, false);
+            if last_measured.elapsed() >= MEASURE_EVERY && !group.is_mirror() {
+                last_measured = Instant::now();
+                is_costly = policy.has_costly_snapshot(&group).await;
+            }
+            let (mut log, since_last) = (Extent::of(&group), last_attempt.elapsed());
+            let is_due = store.with_sizes(|sizes| policy.is_snapshot_due(log, sizes, since_last));
+            if is_due || (is_costly && policy.may_replace(log, since_last)) {
                 match group.snapshot(SNAPSHOT_DEADLINE).await {
                     Ok(index) => tracing::info!(group = %group.id(), index, "snapshot taken"),
                     Err(error) => tracing::warn!(group = %group.id(), %error, "no snapshot was taken"),
                 }
                 (log, last_attempt) = (Extent::of(&group), Instant::now());
+            }
+            if is_costly && let Err(error) = group.machine().drop_superseded_snapshots().await {
+                tracing::warn!(group = %group.id(), %error, "an earlier snapshot was not dropped");
             }
             if let Some(upto) = store.with_sizes(|sizes| policy.purge_due(log, sizes))
                 && let Err(error) = group.purge(upto).await
@@ -188,6 +224,20 @@ mod tests {
         assert!(is_due(at(100, 116), 30));
         assert!(!is_due(at(100, 115), 30), "entries that are not applied do not count");
         assert!(!is_due(at(100, 1_000), 29));
+    }
+
+    #[test]
+    fn a_snapshot_is_costly_beyond_a_quarter_of_a_large_state() {
+        let is_costly = |overhead: u64, state: u64| policy().is_costly(overhead << 20, state << 20);
+        assert_eq!([is_costly(100, 400), is_costly(101, 400)], [false, true]);
+        assert_eq!([is_costly(16, 1), is_costly(17, 1)], [false, true]);
+    }
+
+    #[test]
+    fn a_costly_snapshot_is_replaced_only_after_a_new_entry_and_a_pause() {
+        let may_replace = |log, seconds| policy().may_replace(log, Duration::from_secs(seconds));
+        assert!(may_replace(at(100, 101), 30));
+        assert!(!may_replace(at(100, 100), 30) && !may_replace(at(100, 101), 29));
     }
 
     #[test]

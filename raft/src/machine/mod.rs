@@ -442,6 +442,15 @@ impl Machine {
         Ok(())
     }
 
+    /// The most disk that one snapshot takes beyond the files that it shares with the state. Snapshots that are being
+    /// sent do not count, because they cannot be dropped.
+    pub(crate) async fn snapshot_overhead(&self) -> Result<u64> {
+        let mut replaced = self.0.store.replaced_bytes().await?;
+        let sending = self.0.sending.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        replaced.retain(|(name, _)| checkpoint_position(name).0 > 0 && !sending.contains_key(name));
+        Ok(replaced.into_iter().map(|(_, bytes)| bytes).max().unwrap_or(0))
+    }
+
     /// Drops the snapshots before the current one. Returns false if one of them is still being sent.
     pub(crate) async fn drop_superseded_snapshots(&self) -> Result<bool> {
         let Some(Snapshot { snapshot: SnapshotFiles::Checkpoint(current), .. }) = self.current_snapshot()? else {

@@ -190,6 +190,12 @@ pub trait StateStore: Store {
     fn checkpoints(&self) -> Result<Vec<String>>;
     /// Drops a checkpoint.
     fn remove_checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>>;
+    /// Each checkpoint's name, with the bytes of its files that compactions have since replaced in the state. Empty for
+    /// an engine without shared files.
+    #[doc(hidden)]
+    fn replaced_bytes(&self) -> BoxFuture<'_, Result<Vec<(String, u64)>>> {
+        Box::pin(std::future::ready(Ok(Vec::new())))
+    }
     /// Lengths and digests of a checkpoint's files.
     fn manifest<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Manifest>>;
     /// Part of a checkpoint's file.

@@ -808,6 +808,21 @@ impl StateStore for RocksState {
         Ok(names)
     }
 
+    fn replaced_bytes(&self) -> BoxFuture<'_, Result<Vec<(String, u64)>>> {
+        let (state, home) = (self.db().path().to_path_buf(), self.home.join("checkpoints"));
+        blocking(move || {
+            let (live, mut replaced) = (BTreeSet::from_iter(file_names(&state)?), Vec::new());
+            for name in dir_names(&home)? {
+                let dir = home.join(&name);
+                let tables = file_names(&dir)?.into_iter().filter(|it| it.ends_with(".sst") && !live.contains(it));
+                // The checkpoint may be removed meanwhile.
+                let bytes: u64 = tables.map(|it| fs::metadata(dir.join(it)).map_or(0, |data| data.len())).sum();
+                replaced.push((name, bytes));
+            }
+            Ok(replaced)
+        })
+    }
+
     fn manifest<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Manifest>> {
         let (dir, name, digests) = (self.checkpoint_dir(name), name.to_string(), self.digests.clone());
         blocking(move || {
@@ -1026,6 +1041,21 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[tokio::test]
+    async fn a_checkpoint_counts_only_the_tables_that_the_state_has_replaced() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        let state = engine.state(GroupId::Records(0)).expect("opens");
+        state.write(vec![Op::Put(vec![1], vec![0; 100_000])]).expect("writes");
+        state.checkpoint("earlier").await.expect("is taken");
+        assert_eq!(state.replaced_bytes().await.expect("reads"), [("earlier".to_string(), 0)]);
+
+        state.compact().await.expect("compacts");
+        state.checkpoint("later").await.expect("is taken");
+        let replaced = state.replaced_bytes().await.expect("reads");
+        assert!(matches!(replaced[..], [(_, 100_000..200_000), (_, 0)]), "{replaced:?}");
     }
 
     #[test]

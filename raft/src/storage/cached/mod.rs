@@ -198,6 +198,10 @@ impl StateStore for CachedStore<dyn StateStore> {
         self.store.remove_checkpoint(name)
     }
 
+    fn replaced_bytes(&self) -> BoxFuture<'_, Result<Vec<(String, u64)>>> {
+        self.store.replaced_bytes()
+    }
+
     fn manifest<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Manifest>> {
         self.store.manifest(name)
     }

@@ -15,7 +15,7 @@ use crate::names::certificate_of;
 use crate::secured::Side;
 
 /// The handshake timeout.
-const HANDSHAKE: Duration = Duration::from_secs(10);
+pub(crate) const HANDSHAKE: Duration = Duration::from_secs(10);
 /// The maximum number of concurrent handshakes. Further connections wait in the kernel's backlog.
 const HANDSHAKES_MAX: usize = 1_024;
 /// The maximum number of established connections that wait to be served.

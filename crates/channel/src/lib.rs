@@ -18,6 +18,7 @@ pub mod paced;
 mod revocation;
 pub mod root_key;
 mod secured;
+mod unclaimed;
 mod web;
 pub mod webhook;
 

@@ -13,6 +13,7 @@ use crate::accept::Accepting;
 use crate::files::{FileError, Files, Material, PresentedChain};
 use crate::names::certificate_of;
 use crate::open::Connections;
+use crate::unclaimed::{Target, Unclaimed};
 
 /// The files and how they are reloaded.
 pub struct Settings {
@@ -62,6 +63,7 @@ impl Side {
 pub struct Secured {
     inner: Arc<dyn Network>,
     side: Arc<Side>,
+    unclaimed: Unclaimed,
 }
 
 impl Secured {
@@ -71,7 +73,7 @@ impl Secured {
         let material = RwLock::new(Arc::new(settings.files.read(settings.clock.now())?.on_clock(&settings.clock)));
         let side = Arc::new(Side { settings, material, connections: Connections::default() });
         tokio::spawn(keep_refreshing(Arc::downgrade(&side)));
-        Ok(Self { inner, side })
+        Ok(Self { inner, side, unclaimed: Unclaimed::default() })
     }
 
     /// The names in the local certificate.
@@ -94,20 +96,34 @@ impl Secured {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
         let bad = |error: &dyn std::fmt::Display| io::Error::new(io::ErrorKind::InvalidInput, error.to_string());
         let server = ServerName::try_from(host.to_string()).map_err(|error| bad(&error))?;
-        let stream = self.inner.connect(address).await?;
-        let connector = TlsConnector::from(self.side.material().client.clone());
-        let stream = connector.connect(server.clone(), stream).await?;
-        let chain: Vec<CertificateDer<'static>> =
-            stream.get_ref().1.peer_certificates().into_iter().flatten().cloned().collect();
-        if let Some(name) = name {
-            let names = chain.first().and_then(certificate_of).map(|certificate| certificate.names).unwrap_or_default();
-            if !names.iter().any(|presented_name| presented_name == name) {
-                let text = format!("{address} has the certificate of {}, not of {name}", names.join(", "));
-                return Err(io::Error::new(io::ErrorKind::PermissionDenied, text));
-            }
+        let target = (address.to_string(), name.map(str::to_string));
+        if let Some(stream) = self.unclaimed.claim(&target).await {
+            return Ok(stream);
         }
-        Ok(Box::new(self.side.connections.track(stream, PresentedChain::new(chain, Some(server)))))
+        let stream = self.inner.connect(address).await?;
+        self.unclaimed.run(target.clone(), Box::pin(handshake(self.side.clone(), stream, server, target))).await
     }
+}
+
+/// The client's side of a handshake.
+async fn handshake(
+    side: Arc<Side>,
+    stream: Box<dyn Stream>,
+    server: ServerName<'static>,
+    (address, name): Target,
+) -> io::Result<Box<dyn Stream>> {
+    let connector = TlsConnector::from(side.material().client.clone());
+    let stream = connector.connect(server.clone(), stream).await?;
+    let chain: Vec<CertificateDer<'static>> =
+        stream.get_ref().1.peer_certificates().into_iter().flatten().cloned().collect();
+    if let Some(name) = name {
+        let names = chain.first().and_then(certificate_of).map(|certificate| certificate.names).unwrap_or_default();
+        if !names.contains(&name) {
+            let text = format!("{address} has the certificate of {}, not of {name}", names.join(", "));
+            return Err(io::Error::new(io::ErrorKind::PermissionDenied, text));
+        }
+    }
+    Ok(Box::new(side.connections.track(stream, PresentedChain::new(chain, Some(server)))))
 }
 
 impl Network for Secured {
@@ -117,6 +133,10 @@ impl Network for Secured {
 
     fn connect_to<'a>(&'a self, address: &'a str, name: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(self.connect_as(address, Some(name)))
+    }
+
+    fn reach<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<()>> {
+        self.inner.reach(address)
     }
 
     fn listen<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Listener>>> {

@@ -161,6 +161,69 @@ async fn connect_and_echo(side: &Secured, address: &str, name: Option<&str>) -> 
     timeout(SOON, met).await.expect("in time")
 }
 
+/// An officer's side, and a listener that accepts TCP connections but answers no handshake by itself.
+async fn officer_and_slow_server(authority: &mut Authority) -> (Secured, tokio::net::TcpListener, String) {
+    authority.issue("officer", "user/officer", 30);
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("listens");
+    let address = listener.local_addr().expect("address").to_string();
+    (authority.side("officer"), listener, address)
+}
+
+/// Starts to connect, and gives up once the handshake has begun. Returns the server's end.
+async fn give_up(side: &Secured, listener: &tokio::net::TcpListener, address: &str) -> tokio::net::TcpStream {
+    let begun = async {
+        let (stream, _) = listener.accept().await.expect("accepts");
+        stream.peek(&mut [0]).await.expect("a hello");
+        stream
+    };
+    tokio::select! {
+        _ = side.connect(address) => panic!("the server has not answered"),
+        stream = begun => stream,
+    }
+}
+
+#[tokio::test]
+async fn attempts_that_time_out_at_a_slow_server_share_one_connection() {
+    let mut authority = Authority::new("test");
+    authority.issue("node-1", "node/1", 30);
+    let (officer, listener, address) = officer_and_slow_server(&mut authority).await;
+    let first = give_up(&officer, &listener, &address).await;
+    let moment = Duration::from_millis(20);
+    for _ in 0..5 {
+        assert!(timeout(moment, officer.connect(&address)).await.is_err());
+    }
+    assert!(timeout(moment, listener.accept()).await.is_err(), "no second connection");
+
+    let acceptor = tokio_rustls::TlsAcceptor::from(authority.side("node-1").side.material().server.clone());
+    let mut served = acceptor.accept(first).await.expect("the client finishes the handshake");
+    served.write_all(b"x").await.expect("writes");
+    served.flush().await.expect("flushes");
+    // A caller that requires a name does not get a connection whose name was not checked.
+    let name = format!("{CLUSTER}/node/2");
+    assert!(timeout(moment, officer.connect_to(&address, &name)).await.is_err());
+    let mut stream = timeout(SOON, officer.connect(&address)).await.expect("in time").expect("connects");
+    assert_eq!(stream.read_u8().await.expect("reads"), b'x');
+}
+
+#[tokio::test]
+async fn a_server_that_ends_during_an_unclaimed_handshake_refuses_the_next_attempt() {
+    let mut authority = Authority::new("test");
+    let (officer, listener, address) = officer_and_slow_server(&mut authority).await;
+    let first = give_up(&officer, &listener, &address).await;
+    drop((listener, first));
+    let error = connect_and_echo(&officer, &address, None).await.expect_err("the server has ended");
+    assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);
+}
+
+#[tokio::test]
+async fn reaching_a_server_begins_no_handshake() {
+    let mut authority = Authority::new("test");
+    let (officer, listener, address) = officer_and_slow_server(&mut authority).await;
+    timeout(SOON, officer.reach(&address)).await.expect("in time").expect("reaches");
+    let (mut stream, _) = listener.accept().await.expect("accepts");
+    assert_eq!(stream.read(&mut [0]).await.expect("reads"), 0);
+}
+
 #[tokio::test]
 async fn t15_both_sides_authenticate_each_other() {
     let mut authority = Authority::new("test");

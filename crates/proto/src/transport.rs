@@ -75,6 +75,11 @@ pub trait Network: Send + Sync + 'static {
     fn connect_to<'a>(&'a self, address: &'a str, _name: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         self.connect(address)
     }
+    /// Opens a connection to `host:port` and closes it again, without the cost of a TLS handshake.
+    #[doc(hidden)]
+    fn reach<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<()>> {
+        Box::pin(async move { self.connect(address).await.map(drop) })
+    }
     /// A TLS connection to a web server at `host:port`, whose certificate must name the host.
     fn connect_https<'a>(&'a self, _address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(async { Err(io::Error::new(io::ErrorKind::Unsupported, "this network has no HTTPS")) })

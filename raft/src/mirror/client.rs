@@ -18,6 +18,7 @@ use proto::transport::BoxFuture;
 use tokio::time::{Instant, sleep, sleep_until};
 use tonic::Status;
 
+use super::backoff::Backoff;
 use super::beat::{Fit, Rows};
 use super::pull::{Checked, PULL, Pull, STATION_PULL};
 use super::push::Audience;
@@ -29,7 +30,7 @@ use crate::remote::{Peer, decode, encode};
 use crate::types::StoredLogId;
 
 const DEADLINE: Duration = Duration::from_secs(5);
-/// The pause after a failure.
+/// The pause after a failed registration.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// What a [`MirrorClient`] has received since its start.
@@ -129,10 +130,12 @@ impl MirrorClient {
     pub fn run(self, mut cores: Vec<(NodeId, String)>) -> BoxFuture<'static, ()> {
         cores.sort_by_key(|(node, _)| preference(self.router.me(), *node));
         Box::pin(async move {
+            let mut backoff = Backoff::new(self.heartbeat, self.router.start());
             for turn in (0..cores.len()).cycle() {
+                let since = Instant::now();
                 let Err(status) = self.follow(&cores[turn], &cores).await;
                 tracing::debug!(reason = status.message(), "a stream of beats has ended");
-                sleep(RETRY).await;
+                sleep(backoff.pause_after(since.elapsed())).await;
             }
         })
     }

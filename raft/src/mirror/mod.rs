@@ -5,6 +5,7 @@
 //! (decision 121). The mirror pulls all other changes, from a replica or from another mirror. Raft does not know of
 //! mirrors.
 
+mod backoff;
 mod beat;
 mod client;
 mod copy;

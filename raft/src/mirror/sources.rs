@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::Status;
 
+use super::backoff::{Backoff, SETTLED};
 use super::push::Audience;
 use super::subscription::Subscription;
 use crate::group::Group;
@@ -27,12 +28,8 @@ use crate::remote::Peer;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// No stream is opened while the directory has been silent for this long. The mirrors' pulls restore contact.
 const SILENCE_MAX: Duration = Duration::from_secs(2);
-/// A stream that lasts this long counts as a success, and a port may then change to a nearer source.
-const SETTLED: Duration = Duration::from_secs(10);
 /// For this long after a source fails, a port tries it last.
 const AVOID_FOR: Duration = Duration::from_secs(30);
-/// The maximum number of times that the delay after a failure doubles.
-const DOUBLINGS_MAX: u32 = 5;
 /// Round trips within one such step count as equal.
 const DISTANCE_STEP_MS: u128 = 10;
 /// Ports in one block of this many ids prefer the same source. Every node that serves ports has to ask the leaders for
@@ -61,7 +58,7 @@ struct Sources {
     streams: FuturesUnordered<BoxFuture<'static, Option<(NodeId, Status)>>>,
     distances: Distances,
     failed_at: BTreeMap<NodeId, Instant>,
-    failures: u32,
+    backoff: Backoff,
     paused_until: Instant,
     swept_at: Instant,
 }
@@ -75,10 +72,11 @@ pub(super) fn preference(port: NodeId, source: NodeId) -> u64 {
 
 /// Runs until it is dropped.
 pub(crate) async fn keep_subscribed(groups: Groups, directory: Group) {
-    let (followed, streams, distances, failed_at, failures) = Default::default();
+    let (followed, streams, distances, failed_at) = Default::default();
+    let backoff = Backoff::new(directory.shared().heartbeat, groups.router().start());
     let (paused_until, swept_at) = (Instant::now(), Instant::now());
     let mut sources =
-        Sources { groups, directory, followed, streams, distances, failed_at, failures, paused_until, swept_at };
+        Sources { groups, directory, followed, streams, distances, failed_at, backoff, paused_until, swept_at };
     loop {
         sources.adjust();
         let next = sources.directory.shared().next_beat(POLL_INTERVAL);
@@ -174,10 +172,8 @@ impl Sources {
 
     fn note_failure(&mut self, source: NodeId, status: &Status) {
         tracing::debug!(%source, reason = status.message(), "a stream of beats has ended");
-        let has_settled = self.followed.remove(&source).is_some_and(|followed| followed.since.elapsed() >= SETTLED);
-        self.failures = if has_settled { 0 } else { self.failures.saturating_add(1) };
-        let pause = self.directory.shared().heartbeat * ((1 << self.failures.min(DOUBLINGS_MAX)) - 1);
-        self.paused_until = Instant::now() + pause;
+        let lasted = self.followed.remove(&source).map_or(Duration::ZERO, |followed| followed.since.elapsed());
+        self.paused_until = Instant::now() + self.backoff.pause_after(lasted);
         self.failed_at.retain(|_, at| at.elapsed() < AVOID_FOR);
         self.failed_at.insert(source, Instant::now());
     }

@@ -32,12 +32,18 @@ impl Link {
     pub fn answered(&mut self, sent: Instant, now: Instant) {
         self.connect_allowance = self.connect_allowance.min(now - self.opened);
         self.round_trip = Some(self.round_trip.unwrap_or(Duration::MAX).min(now - sent));
+        self.heard();
+    }
+
+    /// Notes that the peer has shown the connection to be alive.
+    pub fn heard(&mut self) {
         self.unanswered_since = None;
     }
 
-    /// Whether a call that timed out means that the connection is lost.
-    pub fn is_dead(&self, now: Instant) -> bool {
-        self.unanswered_since.is_some_and(|since| now - since >= self.connect_allowance)
+    /// Whether a call that timed out means that the connection is lost. `patience` is the silence that a slow peer
+    /// is allowed.
+    pub fn is_dead(&self, now: Instant, patience: Duration) -> bool {
+        self.unanswered_since.is_some_and(|since| now - since >= self.connect_allowance.max(patience))
     }
 }
 
@@ -52,11 +58,15 @@ mod tests {
         for (first_reply, is_given_up) in [(3, true), (1_800, false)] {
             let mut link = Link::new(start, Duration::from_secs(3));
             link.sent(start);
-            assert_eq!([200, 3_000].map(|ms| link.is_dead(at(ms))), [false, true], "dead only after 3 s to connect");
+            assert_eq!(
+                [200, 3_000].map(|ms| link.is_dead(at(ms), Duration::ZERO)),
+                [false, true],
+                "dead only after 3 s to connect"
+            );
             link.answered(start, at(first_reply));
-            assert!(!link.is_dead(at(5_000)));
+            assert!(!link.is_dead(at(5_000), Duration::ZERO));
             link.sent(at(5_000));
-            assert_eq!([5_200, 7_000].map(|ms| link.is_dead(at(ms))), [is_given_up, true]);
+            assert_eq!([5_200, 7_000].map(|ms| link.is_dead(at(ms), Duration::ZERO)), [is_given_up, true]);
         }
     }
 }

@@ -15,6 +15,7 @@ mod pipe_server;
 mod pulse;
 mod server;
 mod skew;
+mod slow;
 mod stamps;
 mod unused;
 mod window;
@@ -34,6 +35,7 @@ pub(crate) use pulse::Pulse;
 use pulse::Pulses;
 pub use server::PeerService;
 pub use skew::Skew;
+use slow::SlowPeers;
 use stamps::Stamps;
 
 use std::collections::BTreeMap;
@@ -94,6 +96,7 @@ struct Channels {
     /// By address and node.
     open: BTreeMap<String, BTreeMap<Option<NodeId>, Open>>,
     connect_timeout: Option<Duration>,
+    slow: SlowPeers,
 }
 
 impl Channels {
@@ -436,7 +439,7 @@ impl Router {
 
     /// Whether the machine at an address refuses connections.
     pub(crate) async fn is_refused_at(&self, address: &str) -> bool {
-        let connected = tokio::time::timeout(REFUSAL_TIMEOUT, self.0.network.connect(address)).await;
+        let connected = tokio::time::timeout(REFUSAL_TIMEOUT, self.0.network.reach(address)).await;
         matches!(connected, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
@@ -526,11 +529,13 @@ impl Router {
     /// Notes how a call ended, and drops a connection that is broken or may be half-open.
     fn settle(&self, (address, node): (&str, Option<NodeId>), number: u64, sent: Instant, ending: Ending) {
         let mut channels = self.channels();
+        let now = Instant::now();
+        let patience = channels.slow.patience(address, now);
         // Another call may have opened a new connection meanwhile.
         let Some(open) = channels.get(address, node).filter(|open| open.number == number) else { return };
         match ending {
-            Ending::Answered => open.link.answered(sent, Instant::now()),
-            Ending::TimedOut if !open.link.is_dead(Instant::now()) => {}
+            Ending::Answered => open.link.answered(sent, now),
+            Ending::TimedOut if !open.link.is_dead(now, patience) => {}
             Ending::TimedOut | Ending::Broken => channels.close(address, node),
         }
     }
@@ -581,7 +586,13 @@ impl Router {
         let is_direct = !is_bulk && self.0.is_direct.load(Ordering::Relaxed);
         let (number, pipe) = self.peer(address, node, |open| open.pipe(is_bulk, is_direct))?;
         let sent = Instant::now();
-        let (ending, answer) = match tokio::time::timeout(deadline, pipe.call(body)).await {
+        let mut calling = std::pin::pin!(pipe.call(body));
+        let mut answered = tokio::time::timeout(deadline / 2, &mut calling).await;
+        if answered.is_err() {
+            self.check_pipe((address, node), number, sent, pipe.clone());
+            answered = tokio::time::timeout(deadline.saturating_sub(sent.elapsed()), calling).await;
+        }
+        let (ending, answer) = match answered {
             Err(_) => (Ending::TimedOut, Err(late(address, deadline))),
             Ok(Err(status)) => (Ending::Broken, Err(status)),
             Ok(Ok(reply::Body::Failure(failure))) => {

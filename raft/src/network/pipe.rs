@@ -40,6 +40,8 @@ pub(super) struct Pipe {
     pub is_direct: bool,
     unsent: mpsc::Sender<peer::Call>,
     next_id: AtomicU64,
+    /// Whether [`Self::ping`] is under way.
+    is_pinged: AtomicBool,
     callers: Arc<Callers>,
     _reader: AbortOnDropHandle<()>,
 }
@@ -101,7 +103,8 @@ impl Pipe {
             shared.ended.get_or_init(|| reason);
             shared.waiting().clear();
         });
-        Self { is_direct, unsent, next_id: AtomicU64::new(0), callers, _reader: AbortOnDropHandle::new(reader) }
+        let (next_id, is_pinged) = (AtomicU64::new(0), AtomicBool::new(false));
+        Self { is_direct, unsent, next_id, is_pinged, callers, _reader: AbortOnDropHandle::new(reader) }
     }
 
     pub fn is_open(&self) -> bool {
@@ -109,13 +112,29 @@ impl Pipe {
     }
 
     /// The peer's reply. After an error the stream has ended, and the peer may or may not have received the call.
-    pub async fn call(&self, body: call::Body) -> Result<reply::Body, Status> {
+    pub fn call(&self, body: call::Body) -> impl Future<Output = Result<reply::Body, Status>> + Send + '_ {
+        self.send(Some(body))
+    }
+
+    /// Whether the caller may send a [`Self::ping`], which it then must. One ping serves all late calls.
+    pub fn claim_ping(&self) -> bool {
+        !self.is_pinged.swap(true, Ordering::Relaxed)
+    }
+
+    /// Whether the peer answers a call without a body in time. It does so at once, however busy its groups are.
+    pub async fn ping(&self, within: Duration) -> bool {
+        let answered = tokio::time::timeout(within, self.send(None)).await;
+        self.is_pinged.store(false, Ordering::Relaxed);
+        matches!(answered, Ok(Ok(_)))
+    }
+
+    async fn send(&self, body: Option<call::Body>) -> Result<reply::Body, Status> {
         let (id, (caller, reply)) = (self.next_id.fetch_add(1, Ordering::Relaxed), oneshot::channel());
         self.callers.waiting().insert(id, caller);
         let _registered = Registered(&self.callers, id);
         let ended = || self.callers.ended.get().cloned().unwrap_or_else(closed);
         // Unconstrained, because a forced yield would let a later call overtake this one.
-        let send = tokio::task::coop::unconstrained(self.unsent.send(peer::Call { id, body: Some(body) }));
+        let send = tokio::task::coop::unconstrained(self.unsent.send(peer::Call { id, body }));
         if !self.is_open() || send.await.is_err() {
             return Err(ended());
         }

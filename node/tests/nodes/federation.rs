@@ -224,6 +224,8 @@ fn f55_numbers_of_enhanced_documents_never_reach_a_partner() {
         (json!({"name": "Anna Eriksson", "document": "tribal-card:T7775890"}), "incomplete"),
         (json!({"name": "Anna Eriksson", "document": "P7654321", "mrz": scan}), "incomplete"),
         (json!({"name": "Anna Eriksson", "document": "123-45-5890"}), "incomplete"),
+        // Another country's document with the same number, which a partner may have listed.
+        (json!({"name": "Anna Eriksson", "document": "D23145890", "document_country": "SWE"}), "incomplete"),
     ] {
         let id = query_partners(&ann, json!({"travellers": [traveller, {"document": "P1234567"}]}));
         let sent = ncic.answer(json!({}))["subjects"].to_string().to_uppercase();

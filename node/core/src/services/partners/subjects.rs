@@ -8,7 +8,7 @@ use model::identity::licence::is_enhanced_barcode;
 use model::identity::number::normalise_number;
 use model::identity::ssn;
 use model::records::crossing::is_enhanced;
-use model::records::lookout::bounded;
+use model::records::lookout::{DocumentKind, bounded};
 use proto::v1 as message;
 use search::presented::{Input, Presented, Probe};
 use tokio::time::{Instant, timeout};
@@ -23,6 +23,8 @@ use crate::services::requests::{TICK, tick_after};
 
 /// The most subjects in one query. A traveller's details can be read in several ways, and each reading is a subject.
 const SUBJECTS_MAX: usize = 4 * TRAVELLERS_MAX;
+/// The countries of enhanced licences and tribal cards.
+const ENHANCED_ISSUERS: [&str; 2] = ["USA", "CAN"];
 
 /// A query whose subjects were worked out before it was due, or the reason why that failed.
 pub(crate) type Prepared = Result<Query, ApiError>;
@@ -90,6 +92,13 @@ fn without_numbers(subject: message::PartnerSubject) -> message::PartnerSubject 
     let message::PartnerSubject { name, birth_date, nationality, .. } = subject;
     let words: Vec<&str> = name.split_whitespace().filter(|word| !word.contains(char::is_numeric)).collect();
     message::PartnerSubject { name: words.join(" "), birth_date, nationality, ..Default::default() }
+}
+
+/// Whether the presented document cannot be an enhanced one, whatever its number: it is a passport of a stated country,
+/// or of a country that issues none.
+fn is_other_document(Probe { issued, .. }: &Probe) -> bool {
+    let is_passport = issued.kind == Some(DocumentKind::Passport);
+    issued.country().is_some_and(|country| is_passport || !ENHANCED_ISSUERS.contains(&country))
 }
 
 /// Whether any lookup finds something. The rest still run after a find, or the time saved would reveal it.
@@ -227,7 +236,7 @@ impl Consultations {
             // All numbers are withheld. That is expected for an enhanced document, whose holder is checked by name, but
             // any other withheld number is reported as unchecked.
             let shown = presented.documents.iter().filter(|it| !it.is_respelt()).count();
-            if has_ssn || shown > 1 && !input.document.is_empty() {
+            if has_ssn || is_other_document(&presented.main) || shown > 1 && !input.document.is_empty() {
                 gaps.push("a number may not be sent to partners".into());
             }
             subjects = subjects.into_iter().map(without_numbers).collect();

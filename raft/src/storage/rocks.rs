@@ -69,6 +69,10 @@ const TABLE_BYTES: usize = 1;
 /// A store is flushed after this many range deletions, because their cost to readers grows quadratically (decision 66).
 const UNFLUSHED_RANGES_MAX: u32 = 128;
 
+/// The bounds of the size of the level that flushed tables are merged into. The upper one is RocksDB's default.
+const BASE_LEVEL_BYTES_MIN: usize = 1 << 20;
+const BASE_LEVEL_BYTES_MAX: usize = 256 << 20;
+
 /// The bytes reserved for a row's type and lengths in a write batch.
 const ROW_FRAME_BYTES: usize = 16;
 
@@ -211,6 +215,10 @@ impl RocksEngine {
         // By default a store takes a mebibyte for its first row, and a node has one or two stores per group.
         options.set_arena_block_size(32 << 10);
         options.set_max_write_buffer_number(3);
+        // Every fourth flush rewrites this whole level. Many stores share the budget, so their flushes are small, and a
+        // level much larger than the budget would be rewritten for very few new rows.
+        let base_level = self.limits.write_buffer_bytes.clamp(BASE_LEVEL_BYTES_MIN, BASE_LEVEL_BYTES_MAX);
+        options.set_max_bytes_for_level_base(base_level as u64);
         options.set_max_open_files(self.limits.open_files);
         options.set_max_background_jobs(2);
         // Otherwise a table reaches the disk all at once when it is closed, and the log's syncs wait behind it.
@@ -1077,6 +1085,24 @@ mod tests {
         let tables = |store: &RocksLog| store.db.live_files().expect("lists").len();
         assert!(large.iter().all(|store| tables(store) > 0));
         assert_eq!(tables(&small), 0);
+    }
+
+    #[test]
+    fn small_flushes_do_not_rewrite_a_store_that_exceeds_the_write_budget() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::of(4)).expect("opens");
+        let db = DB::open(&engine.options(16 << 20).expect("options"), home.path().join("store")).expect("opens");
+        let flush = |round: u8, value_bytes: usize| {
+            (0..50).for_each(|row| db.put([row, round], vec![0; value_bytes]).expect("writes"));
+            db.flush().expect("flushes");
+            db.wait_for_compact(&Default::default()).expect("compaction finishes");
+        };
+        let tables = || BTreeSet::from_iter(db.live_files().expect("lists").into_iter().map(|file| file.name));
+        (0..8).for_each(|round| flush(round, 10_000));
+        db.compact_range(Some([0_u8]), Some([0xff_u8]));
+        let before = tables();
+        (8..16).for_each(|round| flush(round, 2_000));
+        assert!(!before.is_empty() && before.is_subset(&tables()), "{before:?} and {:?}", tables());
     }
 
     #[test]

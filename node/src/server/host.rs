@@ -47,6 +47,7 @@ const QUERIES: &[&[Handler]] = &[
     node_core::records::marks::QUERIES,
     node_core::records::notices::QUERIES,
     node_core::records::sharded::QUERIES,
+    node_core::records::traveller_events::QUERIES,
 ];
 
 pub(super) struct PeerHost {

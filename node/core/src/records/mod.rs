@@ -24,6 +24,8 @@ pub mod store;
 pub mod survey;
 pub mod survey_reads;
 pub mod tallies;
+#[doc(hidden)]
+pub mod traveller_events;
 mod types;
 pub mod walk;
 

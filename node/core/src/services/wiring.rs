@@ -37,6 +37,7 @@ use crate::services::primary::inspect::Inspector;
 use crate::services::primary::queries::QueryHistory;
 use crate::services::primary::reconstruct::InspectionRebuilder;
 use crate::services::primary::round::RoundReader;
+use crate::services::primary::unreadable_history::UnreadableHistory;
 use crate::services::reading::RecordReader;
 use crate::services::reference::ReferenceService;
 use crate::services::requests::Requests;
@@ -277,6 +278,14 @@ impl Core {
             manifests: manifests.clone(),
             stays: stays.clone(),
             pointers: pointers.clone(),
+            unreadable: UnreadableHistory {
+                groups: parts.groups.clone(),
+                records: parts.records.clone(),
+                tables: parts.tables.clone(),
+                crossings: crossings.clone(),
+                pending: pending.clone(),
+                empty_backlogs: Default::default(),
+            },
             work: parts.work,
         });
         let document_check = Arc::new(DocumentCheck {

@@ -203,6 +203,63 @@ fn a_port_does_not_clear_a_traveller_whose_relayed_check_met_the_damage_that_sto
     assert_unreadable(&ann.at_the_lane(&omar));
 }
 
+#[test]
+fn a_port_does_not_clear_a_traveller_if_only_a_core_node_met_the_damage_that_stopped_a_group() {
+    let mut cluster = behind_a_relaying_port(Cluster::at_level(Level::NEWEST).grown(2, 0));
+    let ann = User::of(&cluster, "ann", "CBP");
+    let (omar, mina) = (traveller("Omar Haddad", "G1234567"), traveller("Mina Rao", "G7654321"));
+    let refusal = ann.cross(&omar, "refused");
+    damage(&cluster, Dataset::Bci, &refusal, Fault::Checksum);
+    // As with a lost reply, the port learns nothing of this check.
+    let at_core = || call_core(&ann, "Primary/Inspect", party(&[&omar])).ok();
+    assert_unreadable(&eventually(|| at_core().filter(|answer| answer["advice"] == "ask-again")));
+
+    let group = holder_of(&cluster, refusal.as_str().unwrap().parse().unwrap());
+    cluster.lose(group);
+    let (ann, port) = (User::of(&cluster, "ann", "CBP"), cluster.serving(1));
+    // From then on the port asks no replica, so it cannot meet the damage itself.
+    eventually(|| {
+        let age = cluster.run(port, async |_| cluster.group(port, group).staleness());
+        age.is_none_or(|age| age.as_secs() > 5).then_some(())
+    });
+    let answer = eventually(|| {
+        let answer = ann.try_call("Primary/Inspect", party(&[&omar, &mina])).ok()?;
+        (answer["advice"] != "go" && answer["travellers"][1]["verdict"]["advice"] == "go").then_some(answer)
+    });
+    assert_unreadable(&answer);
+    assert_eq!(ann.advice(&mina), "go");
+}
+
+#[test]
+fn a_distant_port_that_clears_a_traveller_without_history_names_the_gap_and_gets_a_late_hit() {
+    let mut cluster = behind_a_relaying_port(Cluster::at_level(Level::NEWEST).grown(2, 0));
+    let ann = User::of(&cluster, "ann", "CBP");
+    let omar = json!({"name": "Omar Haddad", "birth_date": "1981-06-14", "nationality": "MEX"});
+    let refusal = ann.cross(&omar, "refused");
+    relayed(&ann, || ann.try_call("Primary/Inspect", party(&[&omar])));
+
+    let group = holder_of(&cluster, refusal.as_str().unwrap().parse().unwrap());
+    let stopped = cluster.lose(group);
+    let ann = User::of(&cluster, "ann", "CBP");
+    let passed = eventually(|| {
+        let calls = peer_calls(&cluster, "lane-check");
+        let answer =
+            ann.try_call("Primary/Inspect", party(&[&omar])).ok().filter(|it| it["verdict"]["state"] == "go")?;
+        assert!(answer["unchecked"].to_string().contains(&group.to_string()), "{answer}");
+        (peer_calls(&cluster, "lane-check") == calls).then_some(answer)
+    });
+
+    for node in stopped {
+        cluster.restart(node);
+    }
+    let ann = User::of(&cluster, "ann", "CBP");
+    let late_hit = eventually(|| {
+        let late = ann.try_call("Islands/LateHits", json!({})).ok()?;
+        late["answers"].as_array()?.iter().find(|it| it["encounter"] == passed["encounter"]).cloned()
+    });
+    assert_eq!(late_hit["documents"], json!([{"asked": "Omar Haddad", "state": "recent-refusal"}]));
+}
+
 /// A check by `ann` as a port would relay it if it made no access decision of its own.
 #[derive(Clone, Copy)]
 struct Unchecked<'a> {

@@ -6,6 +6,7 @@ use model::base::ids::{GroupId, RecordId};
 use model::cluster::island::{SpooledEvent, carries_decision};
 use model::cluster::level::Level;
 use model::keys::seal::Sealed;
+use model::records::crossing::Way;
 use model::storage::Slotted;
 use model::storage::tables::RECORDS;
 use raft::storage::{Engine, Op, keys};
@@ -291,9 +292,14 @@ pub(super) fn damage_last_decision(cluster: &Cluster, fault: Fault, change: fn(&
     }
 }
 
-/// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has only
-/// the keys that release fec49ebf wrote.
+/// Refuses a traveller at an offline port, and stops its node. The decision is then damaged in both spools, and has no
+/// key of its traveller.
 pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) -> (Cluster, Person) {
+    stopped_with_a_changed_refusal(traveller, fault, |it| it.tokens = it.tokens.split_off(it.tokens.len() - 3))
+}
+
+/// The same, with any change to the decision's event.
+fn stopped_with_a_changed_refusal(traveller: &Value, fault: Fault, change: fn(&mut EventDraft)) -> (Cluster, Person) {
     let (mut cluster, session) = before_an_outage(true);
     // A node that starts offline needs a freshness mark, which it writes into this row.
     let head = || cluster.spools[1].log().unwrap().get(keys::SPOOL_HEAD).unwrap();
@@ -302,7 +308,7 @@ pub(super) fn stopped_with_a_damaged_refusal(traveller: &Value, fault: Fault) ->
     isolate(&mut cluster, true);
     let (session, port) = (session.for_purpose("primary"), cluster.serving(1));
     User(&cluster, session.clone()).cross(traveller, "refused");
-    damage_last_decision(&cluster, fault, |it| it.tokens = it.tokens.split_off(it.tokens.len() - 3));
+    damage_last_decision(&cluster, fault, change);
     cluster.cut_off(port);
     cluster.disk(port).memory.process_ends();
     (cluster, session)
@@ -322,6 +328,43 @@ fn a_restarted_offline_port_does_not_clear_a_traveller_whose_undelivered_refusal
         let mina = traveller("Mina Rao", "G7654321");
         ann.cross(&mina, "refused");
         assert!(has_reason(&ann.at_the_lane(&mina), "recent-refusal"), "{fault:?}");
+    }
+}
+
+/// Leaves a decision about the passport G1234567 with the keys that release fec49ebf wrote.
+fn as_an_earlier_release_wrote_it(event: &mut EventDraft) {
+    let of_decision = event.tokens.split_off(event.tokens.len() - 3);
+    event.tokens.truncate(event.tokens.len() - Way::document("G1234567").len() - 1);
+    event.tokens.extend(of_decision);
+}
+
+#[test]
+fn a_connected_lane_does_not_clear_the_traveller_of_a_decision_that_cannot_be_delivered() {
+    let (omar, mina) = (traveller("Omar Haddad", "G1234567"), traveller("Mina Rao", "G7654321"));
+    let namesake = json!({"name": "Omar Haddad", "birth_date": "1990-02-03", "document": "G5550123:MEX"});
+    let changes: [fn(&mut EventDraft); 2] = [|_| {}, as_an_earlier_release_wrote_it];
+    for change in changes {
+        let (mut cluster, session) = stopped_with_a_changed_refusal(&omar, Fault::Key, change);
+        cluster.restart(cluster.serving(1));
+        status_when(&cluster, |it| !it.connected && it.spools == "ready");
+        let ann = User(&cluster, session);
+        eventually(|| ann.try_call("Primary/Inspect", json!({"lane": "1", "travellers": [mina]})).ok());
+        ann.cross(&mina, "refused");
+
+        cluster.power_cut();
+        cluster.power_on();
+        cluster.wait_for_all_groups();
+        status_when(&cluster, |it| it.connected && it.spooled == 0);
+        let chief = User::signed_on(&cluster, "chief");
+        eventually(|| has_reason(&chief.at_the_lane(&mina), "recent-refusal").then_some(()));
+        for shown in [omar.clone(), traveller("Omar Haddad", "G7777777"), traveller("Leo Okafor", "G1234567")] {
+            let answer = eventually(|| {
+                let party = json!({"lane": "1", "travellers": [shown, namesake]});
+                let answer = chief.try_call("Primary/Inspect", party).ok()?;
+                (answer["advice"] != "go" && answer["travellers"][1]["verdict"]["advice"] == "go").then_some(answer)
+            });
+            assert_unreadable(&answer);
+        }
     }
 }
 

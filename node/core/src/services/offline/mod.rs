@@ -206,6 +206,11 @@ impl OfflineDecisions {
         }))
     }
 
+    /// Whether the decision in an event can be decrypted and decoded.
+    pub(super) fn can_open(&self, header: EventHeader, payload: &Sealed) -> bool {
+        Pending::open(&self.records, header, payload).is_ok()
+    }
+
     /// The decision in a leaf of a log that this node leads.
     pub fn pending_at(&self, log: &Group, leaf: u64) -> Result<Pending, ApiError> {
         let stored = log.read(|state| LEAVES.get(state.0, &leaf))?;

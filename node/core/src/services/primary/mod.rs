@@ -35,6 +35,7 @@ pub mod referral;
 pub mod relay;
 pub mod round;
 pub mod scans;
+pub(crate) mod unreadable_history;
 
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use model::base::ids::RecordId;
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
@@ -36,6 +36,7 @@ use crate::services::pointers::Pointers;
 use crate::services::pointers::lists::Reading;
 use crate::services::primary::crossings::before;
 use crate::services::primary::lane::Party;
+use crate::services::primary::unreadable_history::UnreadableHistory;
 use crate::services::search::input::QueryInput;
 use crate::services::shards::reach::{Reach, is_up, out_of_reach};
 use crate::services::stays::{EntryAdviser, StayReader, StayRows, person_of};
@@ -56,6 +57,8 @@ pub struct Round {
     pub crossings: Vec<Option<Vec<VisibleCrossing>>>,
     /// What the answer names as missing.
     pub missing: Vec<String>,
+    /// The positions of the travellers for whom the audit logs know of unreadable history.
+    pub(crate) unreadable: BTreeSet<u16>,
 }
 
 impl Round {
@@ -163,8 +166,13 @@ fn may_raise_flag(crossings: &[(UnixMillis, &Crossing)]) -> bool {
 
 /// The reference time for recent crossings. An unconfirmed clock jump must not make a refusal or referral look old.
 pub(super) fn history_time(groups: &Groups, now: UnixMillis, crossings: &[(UnixMillis, &Crossing)]) -> UnixMillis {
-    match may_raise_flag(crossings).then(|| groups.time_hold()) {
-        Some(Ok(Some(Hold::Unconfirmed(marked)))) => now.min(marked),
+    if may_raise_flag(crossings) { confirmed_time(groups, now) } else { now }
+}
+
+/// `now`, or the time before a clock jump that is not confirmed.
+pub(super) fn confirmed_time(groups: &Groups, now: UnixMillis) -> UnixMillis {
+    match groups.time_hold() {
+        Ok(Some(Hold::Unconfirmed(marked))) => now.min(marked),
         _ => now,
     }
 }
@@ -179,6 +187,7 @@ pub struct RoundReader {
     pub(crate) stays: Arc<StayReader>,
     pub(crate) adviser: Arc<EntryAdviser>,
     pub(crate) pointers: Arc<Pointers>,
+    pub(crate) unreadable: UnreadableHistory,
     pub(crate) work: Work,
 }
 
@@ -249,6 +258,7 @@ impl RoundReader {
                 stays: Vec::new(),
                 crossings: Vec::new(),
                 missing: Vec::new(),
+                unreadable: BTreeSet::new(),
             },
             listed,
         )
@@ -319,7 +329,13 @@ impl RoundReader {
         let has_visa_zone = party.visas.iter().flatten().any(|visa| visa.holder.is_some());
         let papers = self.paper_lists(admitted, &reach, &party.presented(), has_visa_zone);
         let scope = Scope { at: admitted.at, sight: sight.as_ref(), reads_all_groups, padding: &padding };
-        let (mut round, mut listed) = self.read_lists(scope, reach, &mut lists, numbers, papers).await;
+        let at_start = reach.clone();
+        let of_groups = Box::pin(self.read_lists(scope, reach, &mut lists, numbers, papers));
+        let of_logs = Box::pin(self.unreadable.find(admitted, &at_start, party));
+        let ((mut round, mut listed), mut unreadable) = join(of_groups, of_logs).await;
+        if at_start.missing.is_empty() && !round.reach.missing.is_empty() {
+            unreadable.extend(Box::pin(self.unreadable.met_earlier(admitted, &round.reach, party)).await);
+        }
         let mut i94s = listed.split_off(manifests).into_iter();
         for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {
             rows.i94s = has_list.then(|| i94s.next()).flatten();
@@ -372,7 +388,7 @@ impl RoundReader {
         let reads_hidden = !with_enhanced || has_crossings || may_read_any(&lists[histories..], admitted.on_island);
         let tick = (may_have_hidden && reads_hidden)
             .then(|| padding.tick_from(begun, sight.as_ref(), &round.reach.routing, self.work));
-        (Round { crossings, missing, ..round }, tick)
+        (Round { crossings, missing, unreadable, ..round }, tick)
     }
 
     /// Adds the visible crossings that match `wanted` to `found`. Only those count towards the limit, so further pages

@@ -25,7 +25,7 @@ const DISTANCE_STEP: Duration = Duration::from_millis(2);
 const AGE_STEP: Duration = Duration::from_secs(1);
 
 /// What a distant node keeps for the audit event, besides the round trip to its log.
-const AUDIT_TIME: Duration = Duration::from_millis(150);
+pub(crate) const AUDIT_TIME: Duration = Duration::from_millis(150);
 
 /// How long to wait for a sign that a group is up: `SILENT_WAIT` if it has fallen silent, and `UNHEARD_WAIT` if this
 /// node has never heard from it.

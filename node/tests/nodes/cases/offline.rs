@@ -8,6 +8,7 @@ use model::base::time::Clock;
 use model::cluster::island::{Place, SpooledEvent};
 use raft::storage::memory::MemoryEngine;
 
+use super::stays::has_reason;
 use super::*;
 use crate::cluster::people::Person;
 use crate::cluster::{eventually, people, until};
@@ -248,6 +249,19 @@ fn an_open_referral_that_an_island_did_not_show_is_a_late_hit_for_those_who_see_
         deputy.fails("LateHitReviews/Mark", mark.clone(), "not a late hit");
         chief.call("LateHitReviews/Mark", mark);
     }
+}
+
+#[test]
+fn a_port_still_knows_a_refusal_that_it_uploaded_to_a_restored_cluster() {
+    let (mut cluster, session) = before_an_outage(true);
+    let (backup, groups) = (cluster.copy_of_states(), Vec::from_iter(cluster.node(1).groups().ids()));
+    isolate(&mut cluster, true);
+    let (session, omar) = (session.for_purpose("primary"), traveller("Omar Haddad", "G1234567"));
+    User(&cluster, session.clone()).cross(&omar, "refused");
+    cluster.restore(backup, groups, 2);
+    status_when(&cluster, |it| !it.connected && it.spooled == 0 && it.decisions_spooled == 0);
+    let answer = User(&cluster, session).at_the_lane(&omar);
+    assert!(has_reason(&answer, "recent-refusal"), "{answer}");
 }
 
 /// Makes the port upload a forged event, which names node `claimed` as its origin and is encrypted under an unknown

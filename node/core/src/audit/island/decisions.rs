@@ -2,6 +2,7 @@
 //! its local spools. It is rebuilt when the spools load.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use model::audit::event::EventDraft;
 use model::base::ids::Token;
@@ -12,13 +13,15 @@ use super::neighbours::is_copy;
 /// A decision's event ends with this many tokens of its own, and the first of them stands for its request.
 pub const DECISION_TOKENS: usize = 3;
 
-/// At most one entry for each spooled event.
+/// At most one entry for each spooled or kept event.
 #[derive(Default)]
 pub struct Decisions {
     by_sequence: BTreeMap<u64, Box<[Token]>>,
     by_token: BTreeSet<(Token, u64)>,
     /// The decisions that are no copies. Only these are sent to other nodes, so that no copy can travel in a circle.
     own: BTreeSet<u64>,
+    /// The decisions and lost events that stay on the devices after their upload to a restored cluster.
+    kept: BTreeSet<u64>,
 }
 
 fn request_token(event: &EventDraft) -> Option<Token> {
@@ -64,8 +67,35 @@ impl Decisions {
         }
     }
 
+    /// How many decisions await upload.
     pub fn count(&self) -> u64 {
-        self.by_sequence.len() as u64
+        match self.kept.last() {
+            Some(last) => self.by_sequence.range(last.saturating_add(1)..).count() as u64,
+            None => self.by_sequence.len() as u64,
+        }
+    }
+
+    /// The sequences of the decisions in a range, which may be empty.
+    pub fn within(&self, range: &RangeInclusive<u64>) -> Vec<u64> {
+        let later = self.by_sequence.range(*range.start()..).map(|(sequence, _)| *sequence);
+        later.take_while(|sequence| sequence <= range.end()).collect()
+    }
+
+    pub fn keep(&mut self, sequences: impl Iterator<Item = u64>) {
+        self.kept.extend(sequences);
+    }
+
+    /// The sequences of the kept events, oldest first.
+    pub fn kept(&self) -> Vec<u64> {
+        self.kept.iter().copied().collect()
+    }
+
+    pub fn count_kept(&self) -> u64 {
+        self.kept.len() as u64
+    }
+
+    pub fn clear_kept(&mut self) {
+        self.kept.clear();
     }
 
     /// The sequences with a token, newest first.

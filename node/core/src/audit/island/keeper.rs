@@ -14,6 +14,7 @@ use model::command::island::hand_over::{HandOver, HandedOver};
 use model::command::{Command, Outcome};
 use proto::metadata::CONNECTED;
 use raft::outbox::of_the_cluster;
+use raft::restore::upload::Successor;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -121,12 +122,16 @@ impl Island {
         if planted(KnownBug::SpoolForgottenUntaken) {
             self.0.spools.forget(last).await;
         }
-        let uploaded = self.upload(events).await?;
+        let successor = self.successor();
+        let uploaded = self.upload(successor.as_ref(), events).await?;
         if uploaded.incidents > 0 {
             self.0.dependencies.metrics.incidents.inc_by(uploaded.incidents);
             tracing::error!(upto = last.sequence, "the uploaded spools have a gap or a fork: events may be lost");
         }
-        self.0.spools.forget(last).await;
+        match successor {
+            Some(_) => self.0.spools.forget_all_but_decisions(last).await,
+            None => self.0.spools.forget(last).await,
+        }
         Ok(true)
     }
 
@@ -142,10 +147,10 @@ impl Island {
     }
 
     /// Sends events to the audit group, or to that of the restored cluster.
-    async fn upload(&self, events: Vec<SpooledEvent>) -> Result<HandedOver, ApiError> {
+    async fn upload(&self, successor: Option<&Successor>, events: Vec<SpooledEvent>) -> Result<HandedOver, ApiError> {
         let groups = &self.0.dependencies.groups;
-        if let Some(successor) = self.successor() {
-            return Ok(groups.upload_to(&successor, events).await.inspect_err(|error| {
+        if let Some(successor) = successor {
+            return Ok(groups.upload_to(successor, events).await.inspect_err(|error| {
                 tracing::warn!(address = successor.address, %error, "the restored cluster did not take an upload");
                 self.set_successor(None);
             })?);

@@ -3,12 +3,13 @@
 //!
 //! There is no switch: each request checks the node's state. `spools.rs` manages the devices, `keeper.rs` fills and
 //! uploads them, `neighbours.rs` copies decisions to the port's other nodes, `restored.rs` finds a restored cluster to
-//! upload to, and `drill.rs` disconnects the node on purpose.
+//! upload to, `kept.rs` keeps the decisions that were uploaded there, and `drill.rs` disconnects the node on purpose.
 //! Island sessions are in `gate/alone.rs`; `node/admin/src/offline/judge.rs` screens island answers again.
 
 mod decisions;
 mod drill;
 mod keeper;
+mod kept;
 mod neighbours;
 mod patience;
 mod restored;
@@ -222,9 +223,9 @@ impl Island {
 
     fn mode_until(&self, authorised_until: UnixMillis) -> Mode {
         let Dependencies { limits, groups, .. } = &self.0.dependencies;
-        let (closed, waiting, newest_spooled) = {
+        let (closed, newest_spooled) = {
             let standing = self.0.spools.standing();
-            (standing.closed, standing.waiting(), standing.newest)
+            (standing.closed, standing.newest)
         };
         let (clock, age) = (self.latest_time(), self.copy_age());
         let outlook = Outlook {
@@ -233,7 +234,7 @@ impl Island {
             copy_at: age.map(|age| clock.max(newest_spooled).before(age.as_millis() as u64)).unwrap_or_default(),
             clock,
             newest_spooled,
-            spools: closed.or((waiting >= limits.spooled_max).then_some(Closed::SpoolsFull)),
+            spools: closed.or((self.0.spools.occupied() >= limits.spooled_max).then_some(Closed::SpoolsFull)),
             ordered_closed: groups.router().was_removed(),
         };
         mode(&outlook, limits.copy_age_max.as_millis() as u64)
@@ -301,12 +302,12 @@ impl Island {
         self.0.dependencies.groups.get(FIRST).is_ok_and(is_ready) && self.copied().all(is_ready)
     }
 
-    /// How many of the spooled events are decisions.
+    /// How many of the events that await upload are decisions.
     pub fn decisions_spooled(&self) -> u64 {
         self.0.spools.decisions().count()
     }
 
-    /// The spooled decisions with a token, newest first.
+    /// The spooled and kept decisions with a token, newest first.
     pub(crate) async fn decisions(&self, token: Token, limit: usize) -> Vec<SpooledDecision> {
         let spools = &self.0.spools;
         let sequences = spools.decisions().newest(token, limit);
@@ -320,17 +321,17 @@ impl Island {
         decisions
     }
 
-    /// Whether an event that awaits upload is unreadable in both spools. It may have been any decision.
+    /// Whether a waiting or kept event is unreadable in both spools. It may have been any decision.
     pub(crate) fn has_lost_event(&self) -> bool {
         self.0.spools.standing().has_lost_event()
     }
 
     /// Makes an event durable in both spools. The receipt is its position in the chain.
     pub async fn record(&self, draft: EventDraft) -> Result<Receipt, AuditError> {
-        let (waiting, limit) = self.spooled();
+        let (occupied, limit) = (self.0.spools.occupied(), self.0.dependencies.limits.spooled_max);
         // Repeated refusals must not fill the spools that the lanes need.
         let is_refusal = matches!(draft.header.verdict(), Some(Verdict::Refused | Verdict::Failed));
-        if waiting >= if is_refusal { limit / 2 } else { limit } {
+        if occupied >= if is_refusal { limit / 2 } else { limit } {
             return Err(AuditError::Closed(Closed::SpoolsFull));
         }
         let (done, receipt) = oneshot::channel();

@@ -207,8 +207,8 @@ impl Island {
         let mut events = copies.events;
         events.retain(|event| self.0.spools.decisions().lacks(event));
         // Copies leave half of the spools to this node's own lanes.
-        let (waiting, limit) = self.spooled();
-        if self.isolated_for() < ISLAND_AFTER || self.closed().is_some() || waiting + events.len() as u64 > limit / 2 {
+        let (occupied, limit) = (self.0.spools.occupied(), self.0.dependencies.limits.spooled_max);
+        if self.isolated_for() < ISLAND_AFTER || self.closed().is_some() || occupied + events.len() as u64 > limit / 2 {
             return CopyOutcome::NotNow;
         }
         if events.is_empty() {

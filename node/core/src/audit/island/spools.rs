@@ -19,6 +19,7 @@ use raft::storage::{Batch, Op, Result, StorageError, Store, keys};
 use serde::{Deserialize, Serialize};
 
 use super::decisions::Decisions;
+use super::kept;
 use super::neighbours::is_copy;
 
 /// Freshness marks to keep: after a power cut a replica may be behind the newest ones.
@@ -57,7 +58,7 @@ pub struct Standing {
     tail: Place,
     /// The sequence of the last event that was there when they were loaded.
     loaded: u64,
-    /// The sequence of the last event that neither device could read then; 0 if there was none.
+    /// The sequence of the last waiting or kept event that neither device could read then; 0 if there is none.
     lost: u64,
     /// The latest time stored in them.
     pub newest: UnixMillis,
@@ -71,9 +72,9 @@ impl Standing {
         self.tail.sequence.saturating_sub(self.base.sequence)
     }
 
-    /// Whether one of those events is lost, so that nothing is known about it.
+    /// Whether a waiting or kept event is lost, so that nothing is known about it.
     pub fn has_lost_event(&self) -> bool {
-        self.lost > self.base.sequence
+        self.lost > 0
     }
 
     /// Whether an event was appended since the spools were loaded.
@@ -84,11 +85,25 @@ impl Standing {
 
 /// What a device holds.
 struct Contents {
-    spool: Spool,
+    /// None if its head is unreadable.
+    base: Option<Place>,
+    /// The position before its first row, whether that is readable or not.
+    first: Option<Place>,
+    entries: Vec<SpoolEntry>,
+    /// The sequences of its kept rows.
+    kept: Vec<u64>,
     newest: UnixMillis,
     marks: Vec<Mark>,
     /// The sequence of its last unreadable row; 0 if there is none.
     last_damaged: u64,
+}
+
+impl Contents {
+    /// Its spool, given the base of both devices.
+    fn into_spool(self, base: Place) -> Spool {
+        let earlier = self.entries.first().map(|entry| entry.before).filter(|before| before.sequence < base.sequence);
+        Spool { base: self.base.or(earlier).unwrap_or(base), entries: self.entries }
+    }
 }
 
 /// The spools of one node.
@@ -120,12 +135,26 @@ fn scan(device: &dyn Store, from: u64, to: u64, mut visit: impl FnMut(SpoolEntry
             Ok((entry, event)) => visit(entry, event, value.len()),
             Err(error) => {
                 tracing::error!(%error, "an event in a spool is damaged");
-                last_damaged = key.last_chunk().map_or(last_damaged, |sequence| u64::from_be_bytes(*sequence));
+                last_damaged = kept::sequence_in(key).unwrap_or(last_damaged);
             }
         }
         true
     })?;
     Ok(last_damaged)
+}
+
+/// The position before a device's first row. Its hash is unknown if that row is damaged.
+fn before_first_row(device: &dyn Store, entries: &[SpoolEntry]) -> Result<Option<Place>> {
+    let mut first = None;
+    device.scan(&keys::spooled(0), &keys::spooled(u64::MAX), &mut |key, _| {
+        first = kept::sequence_in(key);
+        false
+    })?;
+    Ok(first.map(|first| {
+        let sequence = first.saturating_sub(1);
+        let known = entries.first().map(|entry| entry.before).filter(|before| before.sequence == sequence);
+        known.unwrap_or(Place { sequence, head: Default::default() })
+    }))
 }
 
 /// The last sequence after `base` and up to `tail` that no spool has; 0 if there is none.
@@ -152,12 +181,22 @@ impl Spools {
         self.decisions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// One event, from either device; None once it has been uploaded.
+    /// The number of events that count against the limit: those that await upload, and kept ones.
+    pub fn occupied(&self) -> u64 {
+        let waiting = self.standing().waiting();
+        waiting + self.decisions().count_kept()
+    }
+
+    /// One event, from either device; None once it has been deleted.
     pub async fn event(&self, sequence: u64) -> Result<Option<EventDraft>> {
         let mut missed = Ok(None);
         for device in self.usable.lock().await.iter() {
             let decode = |row: Vec<u8>| codec::decode::<SpooledEvent>(&row).map_err(unencodable);
-            match device.get(&keys::spooled(sequence)).and_then(|row| row.map(decode).transpose()) {
+            let row = match device.get(&keys::spooled(sequence)) {
+                Ok(None) => device.get(&kept::key(sequence)),
+                row => row,
+            };
+            match row.and_then(|row| row.map(decode).transpose()) {
                 Ok(Some(spooled)) => return Ok(Some(spooled.event)),
                 Ok(None) => {}
                 Err(error) => {
@@ -169,8 +208,7 @@ impl Spools {
         missed
     }
 
-    /// None if the device is new.
-    fn read(&self, device: &dyn Store) -> Result<Option<Contents>> {
+    fn read(&self, device: &dyn Store) -> Result<Contents> {
         let head = device.get(keys::SPOOL_HEAD)?.and_then(|bytes| codec::decode::<Head>(&bytes).ok());
         if let Some((cluster, node)) = head.as_ref().map(|head| head.owner).filter(|owner| *owner != self.owner) {
             let reason = format!("it belongs to node {node} of cluster {cluster}");
@@ -183,12 +221,17 @@ impl Spools {
             self.decisions().add(entry.before.sequence + 1, &spooled.event);
             newest = newest.max(own_time(&spooled.event));
         })?;
-        // Events are kept as evidence even if the head is missing.
-        let Some(base) = head.as_ref().map(|head| head.base).or(entries.first().map(|entry| entry.before)) else {
-            return Ok(None);
-        };
+        let (base, first) = (head.as_ref().map(|head| head.base), before_first_row(device, &entries)?);
         let (head_newest, marks) = head.map(|head| (head.newest, head.marks)).unwrap_or_default();
-        Ok(Some(Contents { spool: Spool { base, entries }, newest: newest.max(head_newest), marks, last_damaged }))
+        Ok(Contents {
+            base,
+            first,
+            entries,
+            kept: kept::sequences(device)?,
+            newest: newest.max(head_newest),
+            marks,
+            last_damaged,
+        })
     }
 
     /// Reads the devices and completes the shorter spool from the longer. Two new spools start at `tip`, the end of the
@@ -206,7 +249,9 @@ impl Spools {
                 Err(error) => tracing::error!(%error, "a spool cannot be used"),
             }
         }
-        let Some(base) = contents.iter().flatten().map(|it| it.spool.base).max().or(tip) else {
+        // Only a head proves an upload. Without one, every row counts as waiting.
+        let first = contents.iter().filter_map(|it| it.first).min();
+        let Some(base) = contents.iter().filter_map(|it| it.base).max().or(first).or(tip) else {
             self.standing().closed = Some(if usable.len() == 1 { Closed::OneSpool } else { Closed::NoSpool });
             return;
         };
@@ -214,17 +259,22 @@ impl Spools {
         // uploaded.
         let base = base.max(self.standing().base);
         self.decisions().forget(base.sequence);
-        let newest = contents.iter().flatten().map(|it| it.newest).max().unwrap_or_default();
-        let marks = contents.iter().flatten().map(|it| &it.marks).max_by_key(|marks| marks.last().map(|mark| mark.at));
+        let stored = contents.iter().flat_map(|it| &it.kept).copied().filter(|sequence| *sequence <= base.sequence);
+        self.decisions().keep(stored);
+        // These include what was uploaded while the devices could not be written.
+        let sequences = self.decisions().kept();
+        let kept_lost = kept::load(&usable, &sequences, |sequence, event| self.decisions().add(sequence, event));
+        let newest = contents.iter().map(|it| it.newest).max().unwrap_or_default();
+        let marks = contents.iter().map(|it| &it.marks).max_by_key(|marks| marks.last().map(|mark| mark.at));
         let marks = marks.cloned().unwrap_or_default();
-        let last_damaged = contents.iter().flatten().map(|it| it.last_damaged).max().unwrap_or_default();
-        let mut spools: Vec<Spool> = contents.into_iter().map(|it| it.map_or(Spool::at(base), |it| it.spool)).collect();
+        let last_damaged = contents.iter().map(|it| it.last_damaged).max().unwrap_or_default();
+        let mut spools: Vec<Spool> = contents.into_iter().map(|it| it.into_spool(base)).collect();
         let mut tail = spools.iter().map(Spool::tail).max().unwrap_or(base).max(base);
         if last_damaged > tail.sequence {
             // The next event must not replace it. Its hash is unknown, so the audit group will record a gap.
             tail = Place { sequence: last_damaged, head: Default::default() };
         }
-        let (loaded, lost) = (tail.sequence, last_gap(&spools, base, tail));
+        let (loaded, lost) = (tail.sequence, last_gap(&spools, base, tail).max(*kept_lost.as_ref().unwrap_or(&0)));
         if lost > 0 {
             tracing::error!(
                 event = "alarm",
@@ -234,6 +284,7 @@ impl Spools {
         }
         let mut standing = Standing { closed: None, base, tail, loaded, lost, newest, marks };
         let repair = async {
+            kept_lost?;
             let closed = complete(&usable, &mut spools)?;
             // Also sync what a killed process left unsynced, because it is uploaded next.
             write(&usable, self.head(&standing, closed.is_none())?, true).await?;
@@ -310,16 +361,51 @@ impl Spools {
         Ok(None)
     }
 
-    /// Deletes uploaded events without syncing: any that reappear are uploaded again and deduplicated.
+    /// Deletes events that this node's own cluster has taken, without syncing: any that reappear are uploaded again and
+    /// deduplicated. Kept decisions are deleted too, because the lanes use that cluster's history again.
     pub async fn forget(&self, upto: Place) {
-        self.change(false, |standing| standing.base = upto).await;
-        self.decisions().forget(upto.sequence);
+        let has_kept = self.decisions().count_kept() > 0;
+        let batch = Vec::from_iter(has_kept.then(|| Op::DeleteRange(kept::key(0), kept::key(u64::MAX))));
+        self.change(batch, false, |standing| {
+            standing.base = upto;
+            if standing.lost <= upto.sequence {
+                standing.lost = 0;
+            }
+        })
+        .await;
+        let mut decisions = self.decisions();
+        decisions.forget(upto.sequence);
+        decisions.clear_kept();
+    }
+
+    /// Deletes events that a restored cluster has taken, but keeps the decisions and any lost event among them.
+    pub async fn forget_all_but_decisions(&self, upto: Place) {
+        let usable = self.usable.lock().await;
+        let mut standing = self.standing().clone();
+        let uploaded = standing.base.sequence + 1..=upto.sequence;
+        let mut sequences = self.decisions().within(&uploaded);
+        sequences.extend(uploaded.contains(&standing.lost).then_some(standing.lost));
+        self.decisions().keep(sequences.iter().copied());
+        standing.base = standing.base.max(upto);
+        self.standing().base = standing.base;
+        // After a failed write, a new head could delete decisions that were never copied. The next load copies them.
+        if standing.closed == Some(Closed::OneSpool) {
+            return;
+        }
+        let written = async {
+            let mut batch = kept::rows(&usable, &sequences)?;
+            batch.extend(self.head(&standing, true)?);
+            write(&usable, batch, false).await
+        };
+        if let Err(error) = written.await {
+            self.failed(&error);
+        }
     }
 
     /// Writes a freshness mark on a connected node. Its clock is trusted again, even if it is behind the spooled
     /// events.
     pub async fn mark(&self, mark: Mark) {
-        self.change(true, |standing| {
+        self.change(Vec::new(), true, |standing| {
             standing.newest = mark.at;
             standing.marks.retain(|older| older.at < mark.at && older.applied != mark.applied);
             standing.marks.push(mark);
@@ -328,14 +414,15 @@ impl Spools {
         .await;
     }
 
-    async fn change(&self, sync: bool, change: impl FnOnce(&mut Standing)) {
+    /// Changes the standing, and writes its head together with a batch.
+    async fn change(&self, batch: Batch, sync: bool, change: impl FnOnce(&mut Standing)) {
         let usable = self.usable.lock().await;
         let head = {
             let mut standing = self.standing();
             change(&mut standing);
             self.head(&standing, true)
         };
-        if let Err(error) = async { write(&usable, head?, sync).await }.await {
+        if let Err(error) = async { write(&usable, [batch, head?].concat(), sync).await }.await {
             self.failed(&error);
         }
     }

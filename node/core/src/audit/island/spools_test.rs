@@ -1,12 +1,13 @@
 //! Tests of spools on in-memory devices that lose power, are corrupted and are replaced.
 
-use model::audit::event::{EventHeader, EventKind};
-use model::base::ids::RequestId;
+use model::audit::event::{EventHeader, EventKind, Verdict};
+use model::base::ids::{RequestId, Token};
 use model::keys::seal::Sealed;
 use raft::storage::Engine;
 use raft::storage::memory::{MemoryEngine, Which};
 
 use super::*;
+use crate::audit::island::DECISION_TOKENS;
 
 const OWNER: (ClusterId, NodeId) = (ClusterId([1; 16]), NodeId(4));
 
@@ -15,6 +16,27 @@ fn event(number: u8) -> EventDraft {
     let header = EventHeader::new(EventKind::Query, RequestId([number; 16]), &caller, UnixMillis(number.into()));
     let payload = Sealed { algorithm: 1, key: 1, nonce: [0; 12], ciphertext: vec![number] };
     EventDraft { header, payload, tokens: Vec::new() }
+}
+
+const TOKEN: Token = Token([9; 16]);
+
+fn decision(number: u8) -> EventDraft {
+    let mut event = event(number);
+    (event.header.kind, event.header.verdict) = (EventKind::Dispose.number(), Verdict::Begun.number());
+    EventDraft { tokens: vec![TOKEN; DECISION_TOKENS], ..event }
+}
+
+/// The decisions that a lane finds, newest first.
+async fn found(spools: &Spools) -> Vec<u64> {
+    let (sequences, mut found) = (spools.decisions().newest(TOKEN, 10), Vec::new());
+    for sequence in sequences {
+        found.push(spools.event(sequence).await.expect("reads").expect("is there").header.at_ms);
+    }
+    found
+}
+
+fn damage_row(engine: &MemoryEngine, key: &[u8]) {
+    engine.log().expect("opens").write(vec![Op::Put(key.to_vec(), vec![0])]).expect("writes");
 }
 
 async fn loaded(engines: &[&MemoryEngine], tip: Option<Place>) -> Spools {
@@ -78,6 +100,87 @@ async fn an_event_that_is_unreadable_on_both_devices_counts_as_lost_until_a_late
         assert_eq!(held(&spools).await, Vec::from_iter((1..=4).filter(|it| *it != lost)));
         spools.forget(next).await;
         assert!(!spools.standing().has_lost_event(), "{lost}");
+    }
+}
+
+#[tokio::test]
+async fn an_unreadable_head_does_not_make_damaged_first_events_count_as_uploaded() {
+    // The rows that are damaged on the second device too.
+    let (head, event_1) = (keys::SPOOL_HEAD.to_vec(), keys::spooled(1));
+    for shared in [vec![], vec![head.clone()], vec![event_1.clone()], vec![head.clone(), event_1.clone()]] {
+        let ([first, second], _) = three_events().await;
+        for key in [&head, &event_1, &keys::spooled(2)] {
+            damage_row(&first, key);
+        }
+        for key in &shared {
+            damage_row(&second, key);
+        }
+        let is_lost = shared.contains(&event_1);
+        for devices in [[&first, &second], [&second, &first]] {
+            let spools = loaded(&devices, None).await;
+            assert_eq!(held(&spools).await, if is_lost { vec![2, 3] } else { vec![1, 2, 3] }, "{shared:?}");
+            let standing = spools.standing().clone();
+            assert_eq!((standing.closed, standing.has_lost_event()), (None, is_lost), "{shared:?}");
+        }
+    }
+}
+
+/// Two devices with the decisions 4 and 6, after events 1 to 5 were uploaded to a restored cluster.
+async fn uploaded_after_a_restore() -> ([MemoryEngine; 2], Spools, Vec<Place>) {
+    let ([first, second], _) = three_events().await;
+    let spools = loaded(&[&first, &second], None).await;
+    let places = spools.append(vec![decision(4), event(5), decision(6)]).await.expect("appends");
+    spools.forget_all_but_decisions(places[1]).await;
+    ([first, second], spools, places)
+}
+
+#[tokio::test]
+async fn decisions_that_a_restored_cluster_took_are_kept_until_the_own_cluster_takes_an_upload() {
+    let ([first, second], spools, places) = uploaded_after_a_restore().await;
+    let (restarted, third) = (loaded(&[&first, &second], None).await, MemoryEngine::default());
+    // The second device is replaced, and then the first one's copy is damaged.
+    loaded(&[&first, &third], None).await;
+    third.crash();
+    damage_row(&first, &kept::key(4));
+    let repaired = loaded(&[&first, &third], None).await;
+    for spools in [&spools, &restarted, &repaired] {
+        assert_eq!((found(spools).await, held(spools).await), (vec![6, 4], vec![6]));
+        assert!(spools.event(5).await.expect("reads").is_none(), "other events are deleted");
+        assert_eq!(spools.decisions().count(), 1);
+        assert_eq!(spools.occupied(), 2);
+        assert!(!spools.standing().has_lost_event());
+    }
+    repaired.forget(places[2]).await;
+    for spools in [repaired, loaded(&[&first, &third], None).await] {
+        assert!(found(&spools).await.is_empty());
+        assert_eq!(spools.occupied(), 0);
+    }
+}
+
+#[tokio::test]
+async fn decisions_that_a_restored_cluster_took_while_a_device_had_failed_are_kept() {
+    let ([first, second], spools, places) = uploaded_after_a_restore().await;
+    spools.standing().closed = Some(Closed::OneSpool);
+    spools.forget_all_but_decisions(places[2]).await;
+    spools.load(None).await;
+    for spools in [spools, loaded(&[&first, &second], None).await] {
+        assert_eq!((found(&spools).await, held(&spools).await), (vec![6, 4], vec![]));
+    }
+}
+
+#[tokio::test]
+async fn an_event_stays_lost_after_an_upload_to_a_restored_cluster() {
+    for key in [kept::key(4), keys::spooled(6)] {
+        let ([first, second], _, _) = uploaded_after_a_restore().await;
+        damage_row(&first, &key);
+        damage_row(&second, &key);
+        let spools = loaded(&[&first, &second], None).await;
+        let last = spools.append(vec![event(7)]).await.expect("appends")[0];
+        spools.forget_all_but_decisions(last).await;
+        for spools in [spools, loaded(&[&first, &second], None).await] {
+            let standing = spools.standing().clone();
+            assert_eq!((standing.waiting(), standing.has_lost_event()), (0, true), "{key:?}");
+        }
     }
 }
 

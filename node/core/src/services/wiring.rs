@@ -284,7 +284,7 @@ impl Core {
                 tables: parts.tables.clone(),
                 crossings: crossings.clone(),
                 pending: pending.clone(),
-                empty_backlogs: Default::default(),
+                backlogs: Default::default(),
             },
             work: parts.work,
         });

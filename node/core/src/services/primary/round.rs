@@ -36,7 +36,7 @@ use crate::services::pointers::Pointers;
 use crate::services::pointers::lists::Reading;
 use crate::services::primary::crossings::before;
 use crate::services::primary::lane::Party;
-use crate::services::primary::unreadable_history::UnreadableHistory;
+use crate::services::primary::unreadable_history::{LogFindings, UnreadableHistory};
 use crate::services::search::input::QueryInput;
 use crate::services::shards::reach::{Reach, is_up, out_of_reach};
 use crate::services::stays::{EntryAdviser, StayReader, StayRows, person_of};
@@ -57,8 +57,7 @@ pub struct Round {
     pub crossings: Vec<Option<Vec<VisibleCrossing>>>,
     /// What the answer names as missing.
     pub missing: Vec<String>,
-    /// The positions of the travellers for whom the audit logs know of unreadable history.
-    pub(crate) unreadable: BTreeSet<u16>,
+    pub(crate) unreadable: LogFindings,
 }
 
 impl Round {
@@ -258,7 +257,7 @@ impl RoundReader {
                 stays: Vec::new(),
                 crossings: Vec::new(),
                 missing: Vec::new(),
-                unreadable: BTreeSet::new(),
+                unreadable: LogFindings::default(),
             },
             listed,
         )
@@ -334,7 +333,7 @@ impl RoundReader {
         let of_logs = Box::pin(self.unreadable.find(admitted, &at_start, party));
         let ((mut round, mut listed), mut unreadable) = join(of_groups, of_logs).await;
         if at_start.missing.is_empty() && !round.reach.missing.is_empty() {
-            unreadable.extend(Box::pin(self.unreadable.met_earlier(admitted, &round.reach, party)).await);
+            unreadable.travellers.extend(Box::pin(self.unreadable.met_earlier(admitted, &round.reach, party)).await);
         }
         let mut i94s = listed.split_off(manifests).into_iter();
         for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {

@@ -38,59 +38,81 @@ const EMPTY_FOR: Duration = Duration::from_secs(5);
 /// How long a lane waits for a log, in addition to network latency.
 const LOG_WAIT: Duration = Duration::from_millis(250);
 
-/// The logs that had no undelivered decision, and when to ask each again.
-#[derive(Default)]
-pub(crate) struct EmptyBacklogs(Mutex<BTreeMap<GroupId, Instant>>);
+/// A log's backlog of undelivered decisions at its last answer.
+#[derive(Clone, Copy, PartialEq)]
+enum Backlog {
+    Empty { ask_at: Instant },
+    HasDecisions,
+}
 
-impl EmptyBacklogs {
-    fn logs(&self) -> MutexGuard<'_, BTreeMap<GroupId, Instant>> {
+/// The backlog of each log that has answered.
+#[derive(Default)]
+pub(crate) struct Backlogs(Mutex<BTreeMap<GroupId, Backlog>>);
+
+impl Backlogs {
+    fn logs(&self) -> MutexGuard<'_, BTreeMap<GroupId, Backlog>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_due(&self, log: GroupId, now: Instant) -> bool {
+        !matches!(self.logs().get(&log), Some(Backlog::Empty { ask_at }) if now < *ask_at)
     }
 
     /// Whether this check must ask a log. While a backlog stays empty, only one check in each period does.
     fn take_turn(&self, log: GroupId, now: Instant) -> bool {
         let mut logs = self.logs();
-        let Some(next) = logs.get_mut(&log) else { return true };
-        let is_due = *next <= now;
+        let Some(Backlog::Empty { ask_at }) = logs.get_mut(&log) else { return true };
+        let is_due = *ask_at <= now;
         if is_due {
-            *next = now + EMPTY_FOR;
+            *ask_at = now + EMPTY_FOR;
         }
         is_due
     }
 
     fn note(&self, log: GroupId, is_empty: bool, now: Instant) {
-        if is_empty {
-            self.logs().insert(log, now + EMPTY_FOR);
-        } else {
-            self.logs().remove(&log);
-        }
+        let backlog = if is_empty { Backlog::Empty { ask_at: now + EMPTY_FOR } } else { Backlog::HasDecisions };
+        self.logs().insert(log, backlog);
+    }
+
+    fn had_decisions(&self, log: GroupId) -> bool {
+        self.logs().get(&log) == Some(&Backlog::HasDecisions)
     }
 }
 
-/// Each method returns the positions, from 1, of the travellers who must not be cleared.
+/// What the audit logs know about a party's unreadable history.
+#[derive(Default)]
+pub(crate) struct LogFindings {
+    /// The positions, from 1, of the travellers who must not be cleared.
+    pub travellers: BTreeSet<u16>,
+    /// The logs that did not answer, and had undelivered decisions when they last did.
+    pub unanswered: Vec<GroupId>,
+}
+
 pub(crate) struct UnreadableHistory {
     pub groups: Groups,
     pub records: Records,
     pub tables: Arc<search::Tables>,
     pub crossings: Arc<CrossingReader>,
     pub pending: Arc<OfflineDecisions>,
-    pub empty_backlogs: EmptyBacklogs,
+    pub backlogs: Backlogs,
 }
 
 impl UnreadableHistory {
-    pub(super) async fn find(&self, admitted: &Admitted, reach: &Reach, party: &Party) -> BTreeSet<u16> {
+    pub(super) async fn find(&self, admitted: &Admitted, reach: &Reach, party: &Party) -> LogFindings {
         let (mut found, more) = join(self.in_backlogs(admitted, party), self.met_earlier(admitted, reach, party)).await;
-        found.extend(more);
+        found.travellers.extend(more);
         found
     }
 
     /// The travellers of the undelivered decisions of the caller's agency that cannot be read.
-    async fn in_backlogs(&self, admitted: &Admitted, party: &Party) -> BTreeSet<u16> {
-        let (mut logs, mut found) = (self.logs_for(admitted), BTreeSet::new());
-        logs.retain(|log| self.empty_backlogs.take_turn(log.id(), Instant::now()));
-        if logs.is_empty() {
+    async fn in_backlogs(&self, admitted: &Admitted, party: &Party) -> LogFindings {
+        let (mut logs, mut found, now) = (self.logs_for(admitted), LogFindings::default(), Instant::now());
+        logs.retain(|log| self.backlogs.is_due(log.id(), now));
+        // Decisions that are hidden from the caller must not show in the time taken.
+        if logs.is_empty() || !self.crossings.sees_own_crossings(admitted) {
             return found;
         }
+        logs.retain(|log| self.backlogs.take_turn(log.id(), now));
         let (keys, since) = (self.keys_of(party), confirmed_time(&self.groups, admitted.at).before(DECISION_COUNTS_MS));
         let mut calls = Vec::new();
         for &log in &logs {
@@ -98,15 +120,18 @@ impl UnreadableHistory {
         }
         let answers = join_all(calls).await;
         for (log, answer) in logs.into_iter().zip(answers) {
-            let Some(events) = answer else { continue };
-            self.empty_backlogs.note(log.id(), events.is_none(), Instant::now());
+            let Some(events) = answer else {
+                found.unanswered.extend(self.backlogs.had_decisions(log.id()).then_some(log.id()));
+                continue;
+            };
+            self.backlogs.note(log.id(), events.is_none(), Instant::now());
             for event in events.into_iter().flatten() {
                 if self.is_unreadable_decision(admitted, &event, since) {
-                    found.extend(event.travellers);
+                    found.travellers.extend(event.travellers);
                 }
             }
         }
-        if found.is_empty() || self.crossings.sees_own_crossings(admitted) { found } else { BTreeSet::new() }
+        found
     }
 
     fn is_unreadable_decision(&self, admitted: &Admitted, event: &TravellerEvent, since: UnixMillis) -> bool {
@@ -117,8 +142,8 @@ impl UnreadableHistory {
             && stored.payload.as_ref().is_none_or(|payload| !self.pending.can_open(leaf.header, payload))
     }
 
-    /// While a group is missing: the travellers for whom a lane of the caller's agency, on any node, has met an
-    /// unreadable record. That holds until the inspection is checked again, which needs every group.
+    /// While a group is missing: the positions of the travellers for whom a lane of the caller's agency, on any node,
+    /// has met an unreadable record. That holds until the inspection is checked again, which needs every group.
     pub(super) async fn met_earlier(&self, admitted: &Admitted, reach: &Reach, party: &Party) -> BTreeSet<u16> {
         if reach.missing.is_empty() || admitted.on_island {
             return BTreeSet::new();
@@ -194,10 +219,16 @@ fn ways_of(presented: &Presented) -> Vec<Way> {
     criteria_of(presented).iter().flat_map(Wanted::ways).collect()
 }
 
-/// None if the log is out of reach, which does not stop a lane. It leaves time for the audit event.
+/// How long to wait for a log. It leaves time for the audit event, but a short deadline does not skip the log: like the
+/// reads of records, it then gets a third of the time.
+fn wait_for_log(left: Duration, round_trip: Duration) -> Duration {
+    (LOG_WAIT + round_trip * 2).min(left.saturating_sub(round_trip + AUDIT_TIME).max(left / 3))
+}
+
+/// None if the log is out of reach, which does not stop a lane.
 async fn ask<Q: Query>(log: &Group, admitted: &Admitted, query: Q) -> Option<Q::Output> {
     let round_trip = log.staleness_and_round_trip().map_or(Duration::ZERO, |(_, round_trip)| round_trip);
-    let wait = (LOG_WAIT + round_trip * 2).min(admitted.left().ok()?.saturating_sub(round_trip + AUDIT_TIME));
+    let wait = wait_for_log(admitted.left().ok()?, round_trip);
     timeout(wait, Box::pin(query_log(log, admitted.on_island, query))).await.ok()?.ok()
 }
 
@@ -207,7 +238,7 @@ mod tests {
 
     #[test]
     fn an_empty_backlog_is_asked_for_once_in_a_period_and_any_other_by_every_check() {
-        let (backlogs, log, now) = (EmptyBacklogs::default(), GroupId::Audit(0), Instant::now());
+        let (backlogs, log, now) = (Backlogs::default(), GroupId::Audit(0), Instant::now());
         let two_checks = |at: Instant| [backlogs.take_turn(log, at), backlogs.take_turn(log, at)];
         assert_eq!(two_checks(now), [true, true]);
         backlogs.note(log, true, now);
@@ -215,5 +246,32 @@ mod tests {
         assert_eq!(two_checks(now + EMPTY_FOR), [true, false]);
         backlogs.note(log, false, now + EMPTY_FOR);
         assert_eq!(two_checks(now + EMPTY_FOR), [true, true]);
+    }
+
+    #[test]
+    fn a_check_that_does_not_ask_leaves_the_turn_to_another() {
+        let (backlogs, log, now) = (Backlogs::default(), GroupId::Audit(0), Instant::now());
+        assert!(backlogs.is_due(log, now));
+        backlogs.note(log, true, now);
+        assert!(!backlogs.is_due(log, now));
+        assert!(backlogs.is_due(log, now + EMPTY_FOR) && backlogs.take_turn(log, now + EMPTY_FOR));
+    }
+
+    #[test]
+    fn only_a_log_whose_last_answer_had_a_backlog_counts_as_a_gap() {
+        let (backlogs, log, now) = (Backlogs::default(), GroupId::Audit(0), Instant::now());
+        assert!(!backlogs.had_decisions(log));
+        for is_empty in [true, false, true] {
+            backlogs.note(log, is_empty, now);
+            assert_eq!(backlogs.had_decisions(log), !is_empty);
+        }
+    }
+
+    #[test]
+    fn a_short_deadline_still_leaves_time_for_a_log() {
+        let ms = Duration::from_millis;
+        for (left, round_trip, wait) in [(1_800, 0, 250), (1_800, 600, 1_050), (120, 0, 40)] {
+            assert_eq!(wait_for_log(ms(left), ms(round_trip)), ms(wait), "{left} ms left, {round_trip} ms away");
+        }
     }
 }

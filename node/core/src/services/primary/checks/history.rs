@@ -43,7 +43,10 @@ impl Check for HistoryCheck {
         let has_gap = round.has_gap() || (admitted.on_island && !is_recheck);
         let gaps = round.missing.iter().cloned().map(Gap::Missing).chain(has_gap.then_some(Gap::History));
         let mut findings = Vec::from_iter(gaps.map(|gap| (VEHICLE, Finding::Unchecked(gap))));
-        findings.extend(round.unreadable.iter().map(|position| (*position, Finding::Unchecked(Gap::Unreadable))));
+        for log in round.unreadable.unanswered.iter().filter(|_| !has_gap) {
+            findings.push((VEHICLE, Finding::Unchecked(Gap::Log(log.to_string()))));
+        }
+        findings.extend(round.unreadable.travellers.iter().map(|it| (*it, Finding::Unchecked(Gap::Unreadable))));
         for (query, crossings) in round.crossings.iter().enumerate() {
             findings.extend(crossings.clone().map(|crossings| (party.whom(query), Finding::Crossings(crossings))));
         }

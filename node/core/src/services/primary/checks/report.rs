@@ -81,6 +81,9 @@ pub enum Gap {
     History,
     /// As [`Self::History`], and the answer names this group or list.
     Missing(String),
+    /// An audit log with undelivered decisions did not answer. **Allows GO**, and the answer names the log. It causes no
+    /// recheck, which could not find an unreadable decision and would add work to a slow log.
+    Log(String),
     /// A partner did not answer. Holds the line that tells the officer; a flag is raised separately.
     Partner(String),
 }
@@ -111,7 +114,12 @@ impl Report {
                     Gap::Flagged(flag) => self.flags.raised.extend([(position, *flag)]),
                     Gap::Partner(line) => self.flags.partner_gaps.push(line.clone()),
                     Gap::Unreadable => self.member(position).has_unreadable = true,
-                    Gap::Lookouts | Gap::Document | Gap::IssuerRecord | Gap::History | Gap::Missing(_) => {}
+                    Gap::Lookouts
+                    | Gap::Document
+                    | Gap::IssuerRecord
+                    | Gap::History
+                    | Gap::Missing(_)
+                    | Gap::Log(_) => {}
                 }
                 self.gaps.push(gap);
             }
@@ -156,7 +164,7 @@ impl Report {
     pub fn missing(&self) -> Vec<&str> {
         self.gaps
             .iter()
-            .filter_map(|gap| if let Gap::Missing(name) = gap { Some(name.as_str()) } else { None })
+            .filter_map(|gap| if let Gap::Missing(name) | Gap::Log(name) = gap { Some(name.as_str()) } else { None })
             .collect()
     }
 
@@ -171,5 +179,20 @@ impl Finding {
     /// plain flag.
     pub(super) fn of_flag(flag: Flag, unchecked: Flag) -> Self {
         if flag == unchecked { Self::Unchecked(Gap::Flagged(flag)) } else { Self::Flag(flag) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::screening::primary::VEHICLE;
+
+    use super::*;
+
+    #[test]
+    fn a_log_that_did_not_answer_is_named_and_causes_no_recheck() {
+        let mut report = Report::default();
+        report.add(VEHICLE, Finding::Unchecked(Gap::Log("audit-1".into())));
+        assert_eq!(report.missing(), ["audit-1"]);
+        assert!(!report.needs_recheck());
     }
 }

@@ -182,6 +182,11 @@ impl Consultations {
         let mut query = match (&earlier, &wanted.prepared) {
             (Some(earlier), _) => earlier.query.clone(),
             (None, Some(prepared)) => prepared.clone()?,
+            // A tick for each row or passenger would add up to seconds.
+            (None, None) if wanted.bulk.is_some() => {
+                self.store.catch_up(None, requester.left()?).await?;
+                Box::pin(self.query_of(requester, &wanted.request, &wanted.chip_zones)).await?
+            }
             (None, None) => Box::pin(self.prepare_and_hold(requester, &wanted.request, &wanted.chip_zones)).await?,
         };
         if earlier.is_none() {

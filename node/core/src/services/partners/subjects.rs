@@ -128,14 +128,13 @@ impl Consultations {
         request: &message::AskPartnersRequest,
         chip_zones: &[String],
     ) -> Result<Query, ApiError> {
-        let inputs = inputs_of(request)?;
         let at_a_lane = self.gate.with_function(admitted, Function::PrimaryQuery);
         let sees_enhanced = at_a_lane.is_some_and(|it| self.crossings.sees_enhanced_documents(&it));
         // Only a current copy of every slot shows which numbers are those of enhanced documents.
         self.store.catch_up(None, admitted.left()?).await?;
         let begun = Instant::now();
         // An error is held too.
-        let query = self.query_of(admitted, request, inputs, chip_zones).await;
+        let query = self.query_of(admitted, request, chip_zones).await;
         if !sees_enhanced {
             admitted.end_load_sample();
             let _parked = admitted.park();
@@ -164,23 +163,23 @@ impl Consultations {
         // The other half is for the hold and the audit event.
         let time = admitted.left().unwrap_or_default() / 2;
         let prepare = async {
-            let (inputs, begun) = (inputs_of(request)?, Instant::now());
+            let begun = Instant::now();
             // The round's documents cannot replace this, because they may lack one that has just been issued.
             self.store.catch_up(None, time).await?;
             tick.leave_out(begun.elapsed());
-            self.query_of(admitted, request, inputs, chip_zones).await
+            self.query_of(admitted, request, chip_zones).await
         };
         Some(timeout(time, Box::pin(prepare)).await.unwrap_or(Err(ApiError::Deadline)))
     }
 
     /// Call it only after catching up with every slot.
-    async fn query_of(
+    pub(super) async fn query_of(
         &self,
         admitted: &Admitted,
         request: &message::AskPartnersRequest,
-        inputs: Vec<(u32, Input<'_>)>,
         chip_zones: &[String],
     ) -> Result<Query, ApiError> {
+        let inputs = inputs_of(request)?;
         let mut query = Query { digests: self.subject_digests(admitted, request), ..Query::default() };
         for (traveller, input) in inputs {
             self.add_subjects(admitted, &mut query, traveller, input).await?;

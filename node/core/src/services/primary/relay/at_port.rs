@@ -57,7 +57,7 @@ struct History {
     hears_all_records: bool,
     decisions_spooled: u64,
     has_lost_event: bool,
-    has_damaged_lists: bool,
+    has_new_damage: bool,
 }
 
 impl History {
@@ -65,7 +65,7 @@ impl History {
     /// learn of the outage only during the check. A lost event may have been a decision, and a core node that has not met
     /// a damaged row takes its group for one that is merely down.
     fn is_all_at_core(self) -> bool {
-        self.hears_all_records && self.decisions_spooled == 0 && !self.has_lost_event && !self.has_damaged_lists
+        self.hears_all_records && self.decisions_spooled == 0 && !self.has_lost_event && !self.has_new_damage
     }
 }
 
@@ -142,7 +142,7 @@ impl LaneRelay {
             hears_all_records: self.hears_all_records(),
             decisions_spooled: island.map_or(0, |island| island.decisions_spooled()),
             has_lost_event: island.is_some_and(|island| island.has_lost_event()),
-            has_damaged_lists: !self.inspector.rounds.pointers.damaged.is_empty(),
+            has_new_damage: self.inspector.rounds.pointers.damaged.has_new(Instant::now()),
         };
         !admitted.on_island && history.is_all_at_core() && !awaits_partners()
     }
@@ -250,13 +250,13 @@ mod tests {
     #[test]
     fn a_port_that_may_know_more_history_than_the_core_answers_by_itself() {
         let usual =
-            History { hears_all_records: true, decisions_spooled: 0, has_lost_event: false, has_damaged_lists: false };
+            History { hears_all_records: true, decisions_spooled: 0, has_lost_event: false, has_new_damage: false };
         assert!(usual.is_all_at_core());
         let others = [
             History { hears_all_records: false, ..usual },
             History { decisions_spooled: 1, ..usual },
             History { has_lost_event: true, ..usual },
-            History { has_damaged_lists: true, ..usual },
+            History { has_new_damage: true, ..usual },
         ];
         assert_eq!(others.map(History::is_all_at_core), [false; 4]);
     }

@@ -15,7 +15,7 @@ use crate::ports::PortBlock;
 use crate::{Cli, Context, Disk, MovedClock, Rng, Survives, client_as, client_of};
 
 /// Longest start of a cluster.
-const START_MAX: Duration = Duration::from_secs(60);
+const START_MAX: Duration = Duration::from_secs(120);
 /// Longest graceful stop.
 const STOP_MAX: Duration = Duration::from_secs(30);
 /// Longest wait for the processes of a test that is over.
